@@ -122,6 +122,8 @@ class ExitNamesIT {
         String saved = a.host().run("nft", "list", "ruleset").orThrow().out();
         a.host().run("nft", "flush", "ruleset").orThrow();
         await(SOON, "after others have removed all rules", () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
+        a.host().run("nft", "flush", "table", "ip", "meshd_dns").orThrow();
+        await(SOON, "after others have emptied the table", () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
         long beforeItIsAway = askedRouter();
         exit.kill9();
         assertThat(finds(BY_ROUTER)).as("beside an exit node that is away").isFalse();

@@ -94,9 +94,14 @@ public abstract class HostStory {
 
     /** A firewall starts with {@code flush ruleset}. */
     protected final void flushTables() {
-        events.add("nft flush ruleset");
-        host.nftables.bodies.keySet().removeAll(ownTables());
-        host.nftables.changed();
+        if (host.random.nextBoolean()) {
+            events.add("nft flush table");
+            ownTables().forEach(host.nftables::flush);
+        } else {
+            events.add("nft flush ruleset");
+            host.nftables.bodies.keySet().removeAll(ownTables());
+            host.nftables.changed();
+        }
     }
 
     public final void run() {

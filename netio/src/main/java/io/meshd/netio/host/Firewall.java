@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 
 /**
  * Owns what meshd puts into the host's packet filter. Other code states the tables that it wants, and this class loads
- * them when they have changed or another program has removed them. One thread at a time.
+ * them when they have changed or another program has removed or emptied them. One thread at a time.
  */
 public final class Firewall {
     /** Callers state their tables each second, and nft need not fail as often. */
@@ -24,6 +24,7 @@ public final class Firewall {
     private static final Pattern PLAIN_NAME = Pattern.compile("[A-Za-z0-9_.@-]+");
 
     private final Nftables nftables;
+    private final RuleCounts counts;
     /** The last failure of each table, by its family and name. */
     private final Map<String, Failure> failures = new HashMap<>();
 
@@ -48,6 +49,7 @@ public final class Firewall {
 
     public Firewall(Nftables nftables) {
         this.nftables = nftables;
+        this.counts = new RuleCounts(nftables);
     }
 
     /** Whether rules can name this interface. */
@@ -96,7 +98,13 @@ public final class Firewall {
      */
     private String replace(Table table) {
         String problem = replace(table, "typeof meta mark");
-        return problem.contains("syntax error") ? replace(table, "type mark") : problem;
+        if (problem.contains("syntax error")) {
+            problem = replace(table, "type mark");
+        }
+        if (problem.isEmpty()) {
+            counts.loaded(table.family, table.name);
+        }
+        return problem;
     }
 
     private String replace(Table table, String type) {
@@ -134,7 +142,8 @@ public final class Firewall {
 
     private boolean isLoaded(Table table) {
         try {
-            return nftables.hasElements(table.family, table.name, table.version());
+            return nftables.hasElements(table.family, table.name, table.version())
+                    && counts.isComplete(table.family, table.name);
         } catch (IOException _) {
             // nft then says what is wrong.
             return false;

@@ -33,6 +33,11 @@ public final class HostNftables implements Nftables, AutoCloseable {
     }
 
     @Override
+    public synchronized int rules(String family, String table) throws IOException {
+        return sets().rules(family, table);
+    }
+
+    @Override
     public synchronized Map<String, Long> counters(String table) throws IOException {
         return sets().counters(table);
     }

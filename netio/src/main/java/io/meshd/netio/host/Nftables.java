@@ -15,6 +15,9 @@ public interface Nftables {
     /** Whether a set exists and has an element that has not timed out. */
     boolean hasElements(String family, String table, String set) throws IOException;
 
+    /** The number of rules in all chains of a table; 0 if there is no such table. */
+    int rules(String family, String table) throws IOException;
+
     /** Returns the packets that each named counter of a table of the family inet has seen. */
     Map<String, Long> counters(String table) throws IOException;
 

@@ -9,7 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads sets and counters of nftables, and whether any rule has changed, by netlink (linux/netfilter/nfnetlink.h,
+ * Reads sets, counters and the number of rules of nftables, and whether any rule has changed, by netlink (linux/netfilter/nfnetlink.h,
  * nf_tables.h). This costs much less than to run the program nft. One thread at a time.
  */
 public final class NftSets implements AutoCloseable {
@@ -18,6 +18,8 @@ public final class NftSets implements AutoCloseable {
     private static final int SUBSYSTEM = 10 << Byte.SIZE;
     private static final int NEW_TABLE = SUBSYSTEM;
     private static final int GET_TABLE = SUBSYSTEM | 1;
+    private static final int NEW_RULE = SUBSYSTEM | 6;
+    private static final int GET_RULE = SUBSYSTEM | 7;
     private static final int NEW_ELEMENTS = SUBSYSTEM | 12;
     private static final int GET_ELEMENTS = SUBSYSTEM | 13;
     private static final int GET_GENERATION = SUBSYSTEM | 16;
@@ -56,6 +58,12 @@ public final class NftSets implements AutoCloseable {
             }
             throw e;
         }
+    }
+
+    /** The number of rules in all chains of a table. */
+    public int rules(String family, String table) throws IOException {
+        return netlink.dump("read the rules of the nftables table " + table, GET_RULE,
+                request -> about(request, family, table), NEW_RULE, NftSets::tableName).size();
     }
 
     /** The names of the tables of all families. */

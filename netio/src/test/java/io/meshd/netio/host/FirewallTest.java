@@ -56,6 +56,20 @@ final class FirewallTest {
     }
 
     @Test
+    void anEmptiedTableIsLoadedAgainAlsoByTheNextDaemon() {
+        assertThat(firewall.keep(0, TABLE)).isEmpty();
+        for (Firewall daemon : List.of(firewall, new Firewall(kernel))) {
+            kernel.flush("inet meshd");
+
+            assertThat(daemon.keep(SECOND, TABLE)).isEmpty();
+            assertThat(kernel.bodies.get("inet meshd")).contains("chain own");
+        }
+        kernel.changed();
+        assertThat(firewall.keep(2 * SECOND, TABLE)).isEmpty();
+        assertThat(attempts).hasSize(3);
+    }
+
+    @Test
     void aTableThatStaysIsReported() {
         assertThat(firewall.keep(0, TABLE)).isEmpty();
         refused = "delete";

@@ -48,6 +48,20 @@ public class ModelNftables implements Nftables {
         return bodies.getOrDefault(family + " " + table, "").contains("set " + set + " {");
     }
 
+    /** Counts the lines from the first chain on, which is more than the rules. */
+    @Override
+    public int rules(String family, String table) {
+        return (int) bodies.getOrDefault(family + " " + table, "").lines()
+                .dropWhile(line -> !line.strip().startsWith("chain "))
+                .count();
+    }
+
+    /** Does what {@code nft flush table} does: the sets stay. */
+    public void flush(String table) {
+        bodies.computeIfPresent(table, (_, body) -> body.replaceFirst("(?ms)^ *chain .*", ""));
+        changed();
+    }
+
     @Override
     public Map<String, Long> counters(String table) {
         return Map.of();

@@ -2,6 +2,7 @@ package io.meshd.daemon.host.kernel;
 
 import io.meshd.daemon.packets.InterfaceWriter;
 import io.meshd.netio.host.Nftables;
+import io.meshd.netio.host.RuleCounts;
 import io.meshd.netio.tun.PacketBatch;
 import java.io.IOException;
 import java.util.List;
@@ -38,8 +39,11 @@ public final class KernelFilter {
         /** Gives this input to nft and returns its error message; empty if it succeeded. */
         String load(String rules);
 
-        /** Whether this set exists and has an element. */
-        boolean hasElements(String table, String set) throws IOException;
+        /** Tells that this table was just loaded. */
+        default void loaded(String table) {}
+
+        /** Whether this table has all its rules, and this set exists and has an element. */
+        boolean isInForce(String table, String set) throws IOException;
 
         /** Sends a packet to the kernel from the interface of the mesh. */
         void send(byte[] packet) throws IOException;
@@ -66,7 +70,7 @@ public final class KernelFilter {
             renewedNanos = nowNanos;
             host.send(KernelRules.renewal(token));
         }
-        if (host.hasElements(KernelRules.table(rules.device()), KernelRules.set(token))) {
+        if (host.isInForce(KernelRules.table(rules.device()), KernelRules.set(token))) {
             return true;
         }
         LOG.log(System.Logger.Level.INFO,
@@ -87,6 +91,9 @@ public final class KernelFilter {
         // New rules are open.
         renewedNanos = nowNanos;
         loaded = problem == null ? rules : null;
+        if (problem == null) {
+            host.loaded(KernelRules.table(rules.device()));
+        }
         return problem == null;
     }
 
@@ -107,15 +114,24 @@ public final class KernelFilter {
     }
 
     /** The host itself. */
-    record Nft(Nftables nftables, InterfaceWriter writer) implements Host {
+    record Nft(Nftables nftables, InterfaceWriter writer, RuleCounts counts) implements Host {
+        Nft(Nftables nftables, InterfaceWriter writer) {
+            this(nftables, writer, new RuleCounts(nftables));
+        }
+
+        @Override
+        public void loaded(String table) {
+            counts.loaded("inet", table);
+        }
+
         @Override
         public String load(String rules) {
             return nftables.load(rules);
         }
 
         @Override
-        public boolean hasElements(String table, String set) throws IOException {
-            return nftables.hasElements("inet", table, set);
+        public boolean isInForce(String table, String set) throws IOException {
+            return nftables.hasElements("inet", table, set) && counts.isComplete("inet", table);
         }
 
         @Override

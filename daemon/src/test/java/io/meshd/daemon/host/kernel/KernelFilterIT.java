@@ -270,6 +270,10 @@ final class KernelFilterIT {
             assertThat(host.accepts(udp("10.99.2.1", "192.168.1.1"))).isFalse();
             assertThat(host.accepts(packet)).isTrue();
 
+            Host.run("nft", "flush", "table", "inet", KernelRules.table("mesh0k"));
+            assertThat(host.keep()).isTrue();
+            assertThat(host.accepts(udp("10.99.2.1", "192.168.1.1"))).as("after the table was emptied").isFalse();
+
             KernelFilter.remove("mesh0k", host.nftables::load);
             KernelFilter.remove("mesh0k", host.nftables::load);
             assertThat(Host.run("nft", "list", "tables")).isEqualTo("table inet seen\n");

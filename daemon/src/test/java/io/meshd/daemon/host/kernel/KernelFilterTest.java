@@ -46,7 +46,7 @@ final class KernelFilterTest {
         }
 
         @Override
-        public boolean hasElements(String table, String set) {
+        public boolean isInForce(String table, String set) {
             return loaded.contains("table inet " + table + " {") && loaded.contains("set " + set + " {")
                     && openUntilNanos - now > 0;
         }
