@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import okhttp3.OkHttpClient;
 import okhttp3.Request;
@@ -19,7 +20,6 @@ import org.apache.hc.client5.http.impl.io.DefaultHttpClientConnectionOperator;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.client5.http.io.HttpClientConnectionOperator;
 import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
-import org.apache.hc.core5.http.io.entity.EntityUtils;
 
 /** Fetches a page with two libraries, uploads, and exits without closing its host. Its argument is a directory. */
 final class HttpClientsProgram {
@@ -36,8 +36,9 @@ final class HttpClientsProgram {
                 CloseableHttpClient apache = apache(mesh);
                 Socket printer = mesh.connect("web", 9100)) {
             System.out.println(response.body().string());
-            System.out
-                    .println(apache.execute(new HttpGet(PAGE), response -> EntityUtils.toString(response.getEntity())));
+            byte[] page = apache.execute(new HttpGet(PAGE),
+                    answer -> answer.getEntity().getContent().readNBytes(1 << 16));
+            System.out.println(new String(page, StandardCharsets.UTF_8));
             printer.getOutputStream().write(new byte[200_000]);
         }
     }
