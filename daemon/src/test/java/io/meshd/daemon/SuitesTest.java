@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** The workflows run each test and each script, through {@code .ci/run} or {@code .ci/nightly}. */
 final class SuitesTest {
     /** These write documents or only start Maven. Tests run the same code. */
-    private static final List<String> NO_TESTS = List.of("maven.sh", "references.sh", "site.sh");
+    private static final List<String> NO_TESTS = List.of("maven.sh", "references.sh", "screenshots.sh", "site.sh");
     /** Its tests fail on purpose, and {@code TestProcessTest} runs them. */
     private static final String SAMPLES = "FaultySamples";
 
