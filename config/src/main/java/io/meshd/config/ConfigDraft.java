@@ -69,7 +69,7 @@ final class ConfigDraft {
                 yield List.copyOf(elements);
             }
             case JsonNode node when node.isBoolean() -> node.booleanValue();
-            case JsonNode node when node.isNumber() -> node.longValue();
+            case JsonNode node when node.isNumber() -> node.asLong(0);
             case JsonNode node -> node.asString("");
             case Boolean flag -> flag;
             case Number number -> number;

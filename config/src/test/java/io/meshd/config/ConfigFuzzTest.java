@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,6 +41,20 @@ final class ConfigFuzzTest {
             refused += read(content) ? 0 : 1;
         }
         assertThat(refused).isPositive();
+    }
+
+    @Test
+    void everyKeyTakesOrRefusesAValueOfAnyType() throws IOException {
+        List<String> values = List.of("1.5", "1e400", "inf", "nan", "9223372036854775808", "-1", "true", "\"\"",
+                "1979-05-27T07:32:00Z", "07:32:00", "{}", "{ a = 1.5 }", "[]", "[1.5, inf]", "[[1], {}]");
+        for (KeySpec key : KeySpecs.ALL) {
+            String table = key.path().substring(0, key.path().lastIndexOf('.')).replace("[]", "");
+            for (String heading : List.of("[" + table + "]", "[[" + table + "]]")) {
+                for (String value : values) {
+                    boolean _ = read((heading + "\n" + key.name() + " = " + value).getBytes(StandardCharsets.UTF_8));
+                }
+            }
+        }
     }
 
     private boolean read(byte[] content) throws IOException {
