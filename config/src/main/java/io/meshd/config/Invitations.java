@@ -5,6 +5,7 @@ import io.meshd.config.files.AtomicFile;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.StateFileReader;
+import io.meshd.config.files.StateJson;
 import io.meshd.identity.NodeName;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
@@ -53,7 +54,7 @@ public final class Invitations {
      */
     static final Duration REMEMBERED = Duration.ofDays(7);
 
-    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final ObjectMapper JSON = StateJson.MAPPER;
     /** Enough for all invitations that are kept, each with the largest number of prefixes. */
     private static final int FILE_BYTES_MAX = 16 << 20;
 

@@ -6,7 +6,9 @@ import io.meshd.config.files.Home;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -27,6 +29,17 @@ final class InvitationsTest {
 
     private Invited invited() {
         return new Invited(key(), "", List.of(), false, NOW, NOW.plusSeconds(3_600), null, null, 0, false);
+    }
+
+    @Test
+    void zerosAfterTheDocumentLoseNoInvitation() throws IOException {
+        Home home = Home.at(directory);
+        Invited open = invited();
+        Invitations.of(home).add(open, NOW);
+
+        Files.write(home.state().resolve("invitations.json"), new byte[2], StandardOpenOption.APPEND);
+
+        assertThat(Invitations.of(home).all()).containsExactly(open);
     }
 
     @Test

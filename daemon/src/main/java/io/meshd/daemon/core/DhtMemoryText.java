@@ -1,5 +1,6 @@
 package io.meshd.daemon.core;
 
+import io.meshd.config.files.StateJson;
 import io.meshd.identity.HostPort;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.rendezvous.DhtMemory;
@@ -19,7 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** Converts a {@link DhtMemory} to the JSON in {@code state/dht.json} and back. What cannot be understood is left out. */
 final class DhtMemoryText {
 
-    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final ObjectMapper JSON = StateJson.MAPPER;
 
     private DhtMemoryText() {}
 

@@ -9,6 +9,7 @@ import io.meshd.config.files.DiskReserve;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.config.files.StateFileReader;
+import io.meshd.config.files.StateJson;
 import io.meshd.discovery.KnownPeer;
 import io.meshd.identity.Bytes;
 import io.meshd.identity.HostPort;
@@ -73,7 +74,7 @@ public final class StateFiles {
     private static final String REMOVALS = "unconfirmed_removals";
     private static final String FORWARDED_TO = "forwarded_to";
     private static final String TIMESTAMP = "timestamp";
-    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final ObjectMapper JSON = StateJson.MAPPER;
     private static final int FILE_BYTES_MAX = 16 << 20;
     /** Membership accepts numbers of runs below this: milliseconds until the year 10889. */
     private static final long EPOCH_MAX = 1L << 48;

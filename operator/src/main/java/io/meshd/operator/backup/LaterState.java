@@ -1,6 +1,7 @@
 package io.meshd.operator.backup;
 
 import io.meshd.config.files.FileException;
+import io.meshd.config.files.StateJson;
 import io.meshd.control.history.HistoryFile;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
@@ -121,7 +122,7 @@ final class LaterState {
 
     /** Combines two JSON arrays. Of two entries with the same ID, the host's counts. */
     private void mergeList(String name, String id) throws IOException {
-        ObjectMapper json = new ObjectMapper();
+        ObjectMapper json = StateJson.MAPPER;
         Map<String, JsonNode> entries = new LinkedHashMap<>();
         for (HostFiles host : List.of(backup, present)) {
             try {
