@@ -98,7 +98,7 @@ final class HealthTexts {
                     STATUS);
             case DNS_PORT -> new Text("it cannot open a port for DNS queries",
                     "find the program that has the port", DOCTOR);
-            case DNS -> new Text("DNS names of the mesh do not resolve there", "follow the check mesh-names", DOCTOR);
+            case DNS -> new Text("some DNS names do not resolve there", "see which they are", STATUS);
             case METRICS -> new Text("it cannot serve its metrics", "free or change the port that this names", STATUS);
             case PORT -> new Text("its proxy, or a port that it forwards or exposes, does not work",
                     "see which port it is", STATUS);
