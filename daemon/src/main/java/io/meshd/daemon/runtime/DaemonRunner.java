@@ -10,6 +10,7 @@ import io.meshd.control.trust.JoinSettings;
 import io.meshd.daemon.core.HostNetworks;
 import io.meshd.daemon.core.Inbox;
 import io.meshd.daemon.core.StartException;
+import io.meshd.daemon.core.StateFiles;
 import io.meshd.daemon.core.SystemdNotifier;
 import io.meshd.daemon.host.KernelRemains;
 import io.meshd.daemon.log.LogOutput;
@@ -109,6 +110,11 @@ public final class DaemonRunner implements NodeRunner {
     @Override
     public List<String> removeRemains(Home home) throws IOException {
         return KernelRemains.remove(home);
+    }
+
+    @Override
+    public boolean hasLeftForwarding(Home home) {
+        return Files.exists(home.state().resolve(StateFiles.FORWARDING));
     }
 
     @Override

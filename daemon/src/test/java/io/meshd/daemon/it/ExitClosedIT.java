@@ -179,6 +179,7 @@ class ExitClosedIT {
         a.up();
         await(SOON, () -> assertSucceeds(a.ping(world.address())));
         a.meshd("down").orThrow();
+        assertThat(a.meshd("exit", "off").orThrow().out()).contains("once the daemon starts", "down --open`");
         a.meshd("untrust", "exit").orThrow();
         a.up();
         await(SOON, this::warnings, () -> {

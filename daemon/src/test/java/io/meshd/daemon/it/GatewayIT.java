@@ -8,6 +8,9 @@ import io.meshd.daemon.lab.MeshdHost;
 import io.meshd.operator.demo.SystemCommands;
 import io.meshd.testing.Needs;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Order;
@@ -212,7 +215,7 @@ class GatewayIT extends GatewayLab {
     }
 
     @Test
-    void nothingIsLeftByADaemonThatStopsOrWasKilled() {
+    void nothingIsLeftByADaemonThatStopsOrWasKilled() throws IOException {
         connect();
         office.meshd("down").orThrow();
         String stopped = state();
@@ -233,5 +236,16 @@ class GatewayIT extends GatewayLab {
         office.kill9();
         office.meshd("down").orThrow();
         assertThat(state()).as("without a daemon").isEqualTo(stopped);
+
+        Path nft = Files.writeString(Files.createDirectories(office.host().home().resolve("bin")).resolve("nft"),
+                "#!/bin/sh\n[ ! -e \"$0.fails\" ] && exec /usr/sbin/nft \"$@\"\n");
+        Files.setPosixFilePermissions(nft, PosixFilePermissions.fromString("rwx------"));
+        String withThatNft = "PATH=" + nft.getParent() + ":$PATH ";
+        office.host().run("sh", "-c", withThatNft + office.line("up", "--detach")).orThrow();
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER)));
+        Files.createFile(nft.resolveSibling("nft.fails"));
+        assertThat(office.host().run("sh", "-c", withThatNft + office.line("down")).err()).contains("are left");
+        office.meshd("down").orThrow();
+        assertThat(state()).as("after nft has failed").isEqualTo(stopped);
     }
 }

@@ -173,7 +173,7 @@ public abstract class HostStory {
         }
     }
 
-    private void stop() {
+    protected final void stop() {
         if (daemon != null) {
             events.add("stop");
             DaemonRun process = daemon;

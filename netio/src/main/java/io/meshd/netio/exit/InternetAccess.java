@@ -85,6 +85,13 @@ public final class InternetAccess {
                 "ip6 " + QUERIES_TABLE);
     }
 
+    /** Whether the rules that redirect or reject DNS queries are loaded. */
+    public static boolean hasQueryRules() {
+        try (HostNftables nftables = new HostNftables()) {
+            return nftables.tables().contains(QUERIES_TABLE);
+        }
+    }
+
     /** Whether there are tables for an exit node although no daemon uses one. A saved firewall brings them back. */
     public static boolean hasUnusedTables(Nftables nftables, RoutingConfiguration routing) throws IOException {
         return Stream.of(FORWARDING_TABLE, COUNTING_TABLE, QUERIES_TABLE).anyMatch(nftables.tables()::contains)

@@ -33,6 +33,7 @@ public final class ExitFirewall implements HostMachine {
      * otherwise removed only when no daemon uses an exit node.
      */
     private boolean mayHaveRules;
+    private long steppedNanos;
 
     /**
      * The exit node whose routes are in place.
@@ -64,6 +65,7 @@ public final class ExitFirewall implements HostMachine {
 
     @Override
     public Result step(long nowNanos) {
+        steppedNanos = nowNanos;
         try {
             boolean isDone = wanted == null ? remove() : keep(nowNanos, wanted);
             warnings.set(ExitFirewall.class, null);
@@ -109,6 +111,9 @@ public final class ExitFirewall implements HostMachine {
     public void stop() throws IOException {
         if (!saved.isGranted()) {
             boolean _ = remove();
+        } else {
+            // No daemon repairs them after this.
+            queries.restore(steppedNanos);
         }
     }
 }

@@ -176,6 +176,13 @@ final class ExitQueries {
         return nftProblem.isEmpty();
     }
 
+    /** Loads the last rules again if another program has removed them. */
+    void restore(long nowNanos) {
+        if (loaded != null) {
+            boolean _ = load(nowNanos, loaded);
+        }
+    }
+
     private boolean unload() {
         forgetRules();
         mayBeLoaded = mayBeLoaded

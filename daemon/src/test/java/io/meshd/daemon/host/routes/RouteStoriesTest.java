@@ -76,6 +76,15 @@ final class RouteStoriesTest {
     }
 
     @Test
+    void aStopRestoresTheRulesForDnsThatWereJustRemoved(@TempDir Path directory) {
+        Story story = new Story(1, directory);
+        story.quietly(() -> {
+            story.converge();
+            story.stopAfterFlush();
+        });
+    }
+
+    @Test
     void aProbeThatFailsBecauseTheDaemonStopsLeavesTheRulesForDns(@TempDir Path directory) {
         Story story = new Story(1, directory);
         story.quietly(() -> {
@@ -328,6 +337,17 @@ final class RouteStoriesTest {
             assertThat(host.routing.rules()).isEqualTo(othersRules);
             assertThat(host.routing.link(LinuxModel.MESH)).isNull();
             assertThat(directory.resolve("exit_dns")).doesNotExist();
+        }
+
+        void stopAfterFlush() {
+            isGranted = true;
+            tell();
+            converge();
+            assertThat(ownTables()).contains(QUERIES);
+            flushTables();
+            stop();
+
+            assertThat(host.nftables.bodies.get(QUERIES)).contains("chain ");
         }
 
         void stopDuringFirstProbe() {

@@ -72,4 +72,9 @@ public interface NodeRunner {
 
     /** If the shell has redirected the output of this process to a file, lets only the owner read that file. */
     default void protectOutput() throws IOException {}
+
+    /** Whether a gateway of this home has changed the host's forwarding or firewall, and not yet restored them. */
+    default boolean hasLeftForwarding(Home home) {
+        return false;
+    }
 }

@@ -85,6 +85,11 @@ public final class DownCommand implements Command {
             throw CommandException
                     .failed("another daemon or network of this host still uses an exit node: stop it too");
         }
+        if (InternetAccess.hasQueryRules()) {
+            throw CommandException.failed("DNS queries stay blocked, because nft does not remove the table "
+                    + InternetAccess.QUERIES_TABLE
+                    + ": check that `nft list tables` works, and run this command again");
+        }
         invocation.line(wasClosed
                 ? "the host uses its own internet connection until meshd starts again"
                 : "meshd does not block this host's internet traffic");
@@ -94,8 +99,12 @@ public final class DownCommand implements Command {
     private void finishCleanUp(Invocation invocation) throws CommandException {
         try {
             List<String> _ = runner.removeRemains(invocation.home().first());
-        } catch (IOException _) {
-            // This user may only ask the daemon, whose next start removes the rest.
+        } catch (IOException e) {
+            // Otherwise this user may only ask the daemon, whose next start removes the rest.
+            if (runner.hasLeftForwarding(invocation.home())) {
+                invocation.warn("firewall rules of the gateway are left (" + e.getMessage()
+                        + "): run this command again as root");
+            }
         }
     }
 

@@ -15,6 +15,7 @@ import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
+import io.meshd.netio.exit.InternetAccess;
 import io.meshd.operator.cli.common.Command;
 import io.meshd.operator.cli.common.CommandException;
 import io.meshd.operator.cli.common.CommandSpec;
@@ -190,7 +191,9 @@ public final class ExitCommand implements Command {
                 }
             }
         }
-        String result = "packets to the internet leave by this host's own connection";
+        String result = "packets to the internet leave by this host's own connection" + (InternetAccess.isClosed()
+                ? " once the daemon starts, or after `" + InternetAccess.OPEN + "`"
+                : "");
         if (invocation.config().gateway().exit() != null) {
             ServiceCommand.configure(invocation, new ConfigEdit().remove(TABLE, KEY), result, results);
         } else {
