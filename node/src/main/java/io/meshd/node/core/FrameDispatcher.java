@@ -66,6 +66,11 @@ final class FrameDispatcher {
      * whose handshake is still queued here sends signals.
      */
     private final TokenBucket signalsWhenOverloaded = TokenBucket.oneEach(2_000_000_000L, 8);
+    /**
+     * The same for signals in the sender's own session. These only improve a path that works, so they must not use up
+     * the limit of peers that have no path yet.
+     */
+    private final TokenBucket upgradesWhenOverloaded = TokenBucket.oneEach(2_000_000_000L, 8);
 
     FrameDispatcher(Tunnel tunnel, Neighbours neighbours, Guests guests, FrameTransport frameTransport,
             PeerDiscovery discovery, RecordExchange records, NatTraversal traversal, Relaying relaying,
@@ -129,7 +134,7 @@ final class FrameDispatcher {
                     && discovery.slowdown() > 1 ->
                 counters.dropped(DropReason.OVERFLOW);
             case Frame.Signal signal when discovery.slowdown() > 1 && neighbours.of(signal.to()) == null
-                    && !signalsWhenOverloaded.take(nowNanos) ->
+                    && !(signal.from().equals(key) ? upgradesWhenOverloaded : signalsWhenOverloaded).take(nowNanos) ->
                 counters.dropped(DropReason.OVERFLOW);
             case Frame.Hello _,Frame.DhtInbox _ when !neighbour.helloLimit.take(nowNanos) ->
                 counters.dropped(DropReason.RATE_LIMITED);

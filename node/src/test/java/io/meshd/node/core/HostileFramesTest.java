@@ -21,8 +21,10 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.FrameCodec;
 import io.meshd.protocol.Introduction;
 import io.meshd.protocol.LeaveStatement;
+import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.NodeRecord;
+import io.meshd.protocol.SignalStatement;
 import io.meshd.testing.Property;
 import io.meshd.testing.TestSeeds;
 import java.net.InetSocketAddress;
@@ -149,6 +151,29 @@ class HostileFramesTest {
         hear(request, 3_000 * MILLI);
 
         assertThat(node.counters().drops(DropReason.OVERFLOW)).isOne();
+    }
+
+    @Test
+    void signalsForBetterPathsLeaveAnOverloadedNodeTimeForPeersWithoutAPath() {
+        node.start(now);
+        for (int i = 0; i < 5; i++) {
+            now += 10_000 * MILLI;
+            node.handleTimeout(now);
+        }
+        for (int i = 0; i < 20; i++) {
+            hear(signalOf(member, i));
+        }
+        long dropped = node.counters().drops(DropReason.OVERFLOW);
+        assertThat(dropped).isPositive();
+
+        hear(signalOf(Identity.generate(random), 0));
+
+        assertThat(node.counters().drops(DropReason.OVERFLOW)).isEqualTo(dropped);
+    }
+
+    private byte[] signalOf(Identity sender, long sequence) {
+        return FrameCodec.encode(SignalStatement.sign(sender, self.publicKey(), EPOCH, sequence, false,
+                MappingBehaviour.UNKNOWN, 0, List.of()));
     }
 
     @Test
