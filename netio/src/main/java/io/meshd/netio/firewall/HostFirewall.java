@@ -40,12 +40,14 @@ public final class HostFirewall {
         return programs.listing().rules();
     }
 
-    /** Replaces all exceptions of an owner. One that cannot be added or removed shows in the rules afterwards. */
-    public void replace(String owner, Forwarded wanted) throws IOException {
+    /** Replaces all exceptions of an owner, and returns whether each command has succeeded. */
+    public boolean replace(String owner, Forwarded wanted) throws IOException {
         FirewallListing before = programs.listing();
         List<List<String>> removals = before.ownedBy(owner);
-        String _ = run(removals);
-        String _ = run(new Placement(removals.isEmpty() ? before.rules() : rules(), owner, wanted).additions());
+        boolean areRemoved = run(removals).isEmpty();
+        List<List<String>> additions = new Placement(removals.isEmpty() ? before.rules() : rules(), owner, wanted)
+                .additions();
+        return run(additions).isEmpty() && areRemoved;
     }
 
     /** Removes all exceptions of an owner, or throws an exception. */

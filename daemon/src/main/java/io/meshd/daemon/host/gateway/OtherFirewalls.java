@@ -56,6 +56,8 @@ final class OtherFirewalls {
     private List<Egress> measured = List.of();
     /** The packets for which other firewalls have exceptions. */
     private @Nullable Forwarded excepted;
+    /** Whether the exceptions may be for other packets. {@link Placement#isInPlace} only counts them. */
+    private boolean mayBeWrong;
     private int generation;
     private long readNanos;
     /** The rules are not read before this time, unless packets are dropped or the configuration has changed. */
@@ -252,7 +254,7 @@ final class OtherFirewalls {
     private void addExceptions(long nowNanos, GatewayPlan plan, Forwarded wanted, boolean isUrgent)
             throws IOException {
         boolean isNewlyWanted = !wanted.equals(excepted);
-        boolean hasOtherPassages = excepted == null || !excepted.passages().equals(wanted.passages());
+        mayBeWrong |= excepted == null || !excepted.passages().equals(wanted.passages());
         boolean mayDiffer = nftables.generation() != generation || nowNanos - readNanos >= REREAD_NANOS
                 || failedRepairs % REPAIRS_MAX != 0;
         if (!isNewlyWanted && !isUrgent && (nowNanos - nextReadNanos < 0 || !mayDiffer)) {
@@ -264,13 +266,13 @@ final class OtherFirewalls {
             generation = nftables.generation();
             Ruleset rules = programs.rules();
             Placement placement = new Placement(rules, owner(), wanted);
-            if (hasOtherPassages || !placement.isInPlace()) {
-                programs.replace(owner(), wanted);
+            if (mayBeWrong || !placement.isInPlace()) {
+                mayBeWrong = !programs.replace(owner(), wanted);
                 generation = nftables.generation();
                 rules = programs.rules();
                 placement = new Placement(rules, owner(), wanted);
             }
-            failedRepairs = placement.isInPlace() ? 0 : failedRepairs + 1;
+            failedRepairs = placement.isInPlace() && !mayBeWrong ? 0 : failedRepairs + 1;
             findObstacles(new Obstacles(rules, wanted), plan);
             note = placement.isInPlace() ? note(placement, wanted) : null;
             earlierRules = wanted.passages().isEmpty() ? null : placement.earlierRules();
