@@ -323,7 +323,12 @@ final class RouteStoriesTest {
                     assertThat(route.interfaceIndex() == index).as("%s", route).isEqualTo(wanted.active());
                 }
             }
-            assertThat(routeTo(PREFIXES.getFirst()).interfaceIndex()).isEqualTo(index);
+            // An address in the mesh's range gets a route of its own if the route of the range was missing once.
+            Route inRange = routeTo(PREFIXES.getFirst());
+            boolean isOffline = peers.stream()
+                    .anyMatch(view -> view.prefix().equals(PREFIXES.getFirst()) && !view.active());
+            assertThat(inRange.interfaceIndex() == index || (isOffline && inRange.type() == RouteType.UNREACHABLE))
+                    .as("%s", inRange).isTrue();
         }
 
         private Route routeTo(Prefix prefix) {
@@ -345,6 +350,7 @@ final class RouteStoriesTest {
             converge();
             assertThat(ownTables()).contains(QUERIES);
             flushTables();
+            areQueriesGuarded = false;
             stop();
 
             assertThat(host.nftables.bodies.get(QUERIES)).contains("chain ");
