@@ -236,6 +236,11 @@ public abstract class HostStory {
         pass(2 * CHECK_NANOS);
         int changes = host.changes();
         pass(CHECK_NANOS);
+        if (host.changes() != changes) {
+            // One retry comes later: the gateway replaces its exceptions if a command for them has failed.
+            changes = host.changes();
+            pass(2 * CHECK_NANOS);
+        }
         assertWantedState();
         assertThat(host.changes()).as("the number of changes, when all is in place").isEqualTo(changes);
     }

@@ -107,6 +107,10 @@ final class PeerRoutes {
             if (routed.contains(view.prefix())) {
                 changed |= install(view, index, present.get(view.prefix()), problems);
             } else {
+                // The prefix may have needed a route while the interface lacked its address.
+                if (!addresses.onLink().contains(view.prefix())) {
+                    warnings.set(view.prefix(), null);
+                }
                 addresses.onLink().stream().filter(range -> contains(range, view.prefix())).map(warnings::get)
                         .filter(Objects::nonNull)
                         .forEach(warning -> problems.put(view.prefix(), RouteProblem.of(warning.text())));
