@@ -9,8 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads sets, counters and the number of rules of nftables, and whether any rule has changed, by netlink (linux/netfilter/nfnetlink.h,
- * nf_tables.h). This costs much less than to run the program nft. One thread at a time.
+ * Reads sets, counters and the number of rules of nftables, and whether any rule has changed, by netlink
+ * (linux/netfilter/nfnetlink.h, nf_tables.h). This costs much less than to run the program nft. One thread at a time.
  */
 public final class NftSets implements AutoCloseable {
     /** NETLINK_NETFILTER. */
