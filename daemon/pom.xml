@@ -372,6 +372,12 @@
                   <fileset dir="${dist.folder}" includes="meshd?*.deb,meshd-*.tar.gz,meshd-*.zip,meshd-*.rpm,lib/meshd-*.jar"
                       excludes="**/*${project.version}*"/>
                 </delete>
+                <pathconvert property="present.libraries" refid="maven.runtime.classpath" pathsep=",">
+                  <flattenmapper/>
+                </pathconvert>
+                <delete quiet="true">
+                  <fileset dir="${dist.folder}/lib" includes="*.jar" excludes="meshd-*.jar,${present.libraries}"/>
+                </delete>
               </target>
             </configuration>
           </execution>
