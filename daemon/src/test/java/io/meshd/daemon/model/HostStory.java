@@ -77,6 +77,11 @@ public abstract class HostStory {
     /** The kernel closes the sockets of a process that has ended. */
     protected void ended() {}
 
+    /** Whether one retry may still change the host half a minute after it has reached the wanted state. */
+    protected boolean hasLateRetry() {
+        return false;
+    }
+
     protected final boolean isRunning() {
         return daemon != null;
     }
@@ -236,8 +241,7 @@ public abstract class HostStory {
         pass(2 * CHECK_NANOS);
         int changes = host.changes();
         pass(CHECK_NANOS);
-        if (host.changes() != changes) {
-            // One retry comes later: the gateway replaces its exceptions if a command for them has failed.
+        if (host.changes() != changes && hasLateRetry()) {
             changes = host.changes();
             pass(2 * CHECK_NANOS);
         }

@@ -58,7 +58,9 @@ final class GatewayKeeper implements HostMachine {
     private Changed changed;
     /** See {@link GatewayChanges#isSwitching}. */
     private boolean isSwitching;
-    private @Nullable GatewayRules loaded;
+    /** What this run has last written to the state file. */
+    private @Nullable GatewayChanges saved;
+    private boolean hasForwarded;
     private @Nullable Warning problem;
 
     /** {@code device} is the name of the mesh's interface. */
@@ -71,9 +73,9 @@ final class GatewayKeeper implements HostMachine {
         this.others = new OtherFirewalls(device, nftables, firewall, programs);
         this.earlier = new EarlierGateway(state, system);
         this.kernel = new KernelForwarding(system.sysctls());
-        String saved = state.forwarding();
-        this.hasChangedHost = saved != null;
-        GatewayChanges left = saved == null ? null : GatewayChanges.parse(saved);
+        String text = state.forwarding();
+        this.hasChangedHost = text != null;
+        GatewayChanges left = text == null ? null : GatewayChanges.parse(text);
         this.changed = left == null ? Changed.NOTHING : left.kernel();
         this.isSwitching = left != null && left.isSwitching();
     }
@@ -139,7 +141,7 @@ final class GatewayKeeper implements HostMachine {
      * counts as theirs from the moment when their bridge appears.
      */
     private void follow(GatewayPlan newer) {
-        if (loaded != null && changed.v6() && plan.lacksContainersOf(newer)) {
+        if (hasForwarded && changed.v6() && plan.lacksContainersOf(newer)) {
             changed = changed.withoutV6();
         }
         plan = newer;
@@ -155,12 +157,9 @@ final class GatewayKeeper implements HostMachine {
         Changed next = kernel.next(changed, plan.devices(false), plan.devices(true));
         GatewayRules rules = new GatewayRules(device, plan.mesh(), plan.others(), plan.bridges(),
                 wanted.config().forward(), wanted.devices(), wanted.config().masquerade(), next);
-        boolean isNew = !hasChangedHost || !rules.equals(loaded);
-        if (isNew) {
-            hasChangedHost = true;
-            save(changed.with(next));
-            kernel.turnOff(changed, next);
-        }
+        hasChangedHost = true;
+        save(changed.with(next));
+        kernel.turnOff(changed, next);
         String fault = firewall.keep(nowNanos, rules.table());
         if (!fault.isEmpty()) {
             kernel.turnOff(next, Changed.NOTHING);
@@ -170,17 +169,19 @@ final class GatewayKeeper implements HostMachine {
         changed = next;
         // Also without a change here, others may have turned off an interface.
         turnOn(next);
-        if (loaded == null) {
+        save(next);
+        if (!hasForwarded) {
+            hasForwarded = true;
             LOG.log(System.Logger.Level.INFO, "this host forwards packets of peers to {0}", wanted.destinations());
-        }
-        if (isNew) {
-            loaded = rules;
-            save(next);
         }
     }
 
     private void save(Changed settings) {
-        state.writeForwarding(new GatewayChanges(device, settings, isSwitching).text());
+        GatewayChanges changes = new GatewayChanges(device, settings, isSwitching);
+        if (!changes.equals(saved)) {
+            saved = changes;
+            state.writeForwarding(changes.text());
+        }
     }
 
     private void turnOn(Changed next) throws IOException {
@@ -230,11 +231,12 @@ final class GatewayKeeper implements HostMachine {
     private Result undo() {
         try {
             if (hasChangedHost) {
-                loaded = null;
+                hasForwarded = false;
                 new GatewayChanges(device, changed, isSwitching).undo(kernel, firewall, others);
                 isSwitching = false;
                 changed = Changed.NOTHING;
                 hasChangedHost = false;
+                saved = null;
                 state.writeForwarding(null);
             }
             problem = null;

@@ -38,7 +38,7 @@ final class GatewayStoriesTest {
     private static final String OTHERS_RULE = "-i docker0 -j ACCEPT";
 
     static LongStream seeds() {
-        return TestSeeds.of(40);
+        return TestSeeds.of(40, 242175523);
     }
 
     @ParameterizedTest
@@ -159,6 +159,12 @@ final class GatewayStoriesTest {
                             && host.sysctls.read("ipv4/conf/" + device + "/forwarding") == 1);
             return Stream.concat(v4, Stream.of("all").filter(_ -> host.sysctls.read("ipv6/conf/all/forwarding") == 1))
                     .collect(Collectors.toSet());
+        }
+
+        /** The gateway replaces its exceptions once more if a command for them has failed. */
+        @Override
+        protected boolean hasLateRetry() {
+            return true;
         }
 
         @Override
