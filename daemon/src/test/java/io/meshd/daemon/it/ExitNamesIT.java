@@ -215,6 +215,24 @@ class ExitNamesIT {
         assertThat(marker).doesNotExist();
     }
 
+    @Test
+    void anUplinkThatAppearsWhileTheDaemonIsStoppedGetsNoQueries() {
+        useExit();
+        await(SOON, this::warnings, () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
+        a.meshd("down").orThrow();
+
+        a.host().run("sh", "-ec", "ip link add usb0 type veth peer name phone netns " + home.machine().namespace()
+                + "; ip address add 192.168.42.2/24 dev usb0; ip link set usb0 up").orThrow();
+        home.machine().run("sh", "-ec", "ip address add 192.168.42.1/24 dev phone; ip link set phone up").orThrow();
+        long before = askedRouter();
+
+        assertThat(dig("@192.168.42.1", "bank.example")).isNotEqualTo(BY_ROUTER);
+        assertThat(dig("@192.168.42.1", "+tcp", "bank.example")).isNotEqualTo(BY_ROUTER);
+        assertThat(askedRouter()).isEqualTo(before);
+        a.meshd("down", "--open").orThrow();
+        await(SOON, () -> assertThat(dig("@192.168.42.1", "bank.example")).isEqualTo(BY_ROUTER));
+    }
+
     private void closeAsAtBoot() {
         Path script = Path.of(System.getProperty("meshd.root", ".."), "packaging/close-internet").toAbsolutePath();
         a.host().run("sh", script.toString(), a.host().home().resolve("state").toString()).orThrow();

@@ -112,8 +112,7 @@ public final class ExitFirewall implements HostMachine {
         if (!saved.isGranted()) {
             boolean _ = remove();
         } else {
-            // No daemon repairs them after this.
-            queries.restore(steppedNanos);
+            queries.leaveClosed(steppedNanos);
         }
     }
 }

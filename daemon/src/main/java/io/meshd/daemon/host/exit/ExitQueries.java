@@ -6,6 +6,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.TunnelKey;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.netio.host.Firewall;
+import io.meshd.netio.netlink.Link;
 import io.meshd.netio.system.HostSystem;
 import io.meshd.node.RouteView;
 import io.meshd.protocol.status.WarningCode;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,8 @@ final class ExitQueries {
     private final WarningSet warnings;
     /** Also the uplinks that are gone, because they may return. */
     private final Set<String> uplinks = new HashSet<>();
+    /** All interfaces that the host had when the uplinks were last determined. */
+    private Set<String> interfaces = Set.of();
     /** The exit node that has answered queries and gets all further ones. Saved for the next start. */
     private @Nullable TunnelKey answering;
     private boolean mayBeLoaded;
@@ -81,8 +85,10 @@ final class ExitQueries {
             reset();
             return unload();
         }
-        NameServerRoutes servers = NameServerRoutes.read(system, wanted.index());
+        List<Link> links = system.routing().links();
+        NameServerRoutes servers = NameServerRoutes.read(system, links, wanted.index());
         uplinks.addAll(servers.uplinks());
+        interfaces = links.stream().map(Link::name).filter(Firewall::isPlain).collect(Collectors.toSet());
         RouteView planned = wanted.plan().stream()
                 .filter(view -> view.prefix().isDefaultRoute() && !view.prefix().address().isV6()).findFirst()
                 .orElse(null);
@@ -176,10 +182,10 @@ final class ExitQueries {
         return nftProblem.isEmpty();
     }
 
-    /** Loads the last rules again if another program has removed them. */
-    void restore(long nowNanos) {
+    /** Loads the rules that stay when the daemon stops: the last ones, and a block for interfaces that appear later. */
+    void leaveClosed(long nowNanos) {
         if (loaded != null) {
-            boolean _ = load(nowNanos, loaded);
+            boolean _ = load(nowNanos, loaded.closedExcept(interfaces));
         }
     }
 

@@ -21,13 +21,25 @@ import org.jspecify.annotations.Nullable;
  * @param device  name of the mesh's interface
  * @param uplinks names of the interfaces to other networks
  * @param exits   the exit node's addresses in the mesh, at most one for each family
- * @param silent name servers that do not answer through the exit node
+ * @param silent  name servers that do not answer through the exit node
+ * @param known   if not empty, queries that would leave by any other interface are rejected too
  */
-record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits, Set<IpAddress> silent) {
+record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits, Set<IpAddress> silent,
+        Set<String> known) {
     ExitQueryRules {
         uplinks = Set.copyOf(uplinks);
         exits = List.copyOf(exits);
         silent = Set.copyOf(silent);
+        known = Set.copyOf(known);
+    }
+
+    ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits, Set<IpAddress> silent) {
+        this(device, uplinks, exits, silent, Set.of());
+    }
+
+    /** The rules for the time without a daemon, when nobody can tell whether a new interface is an uplink. */
+    ExitQueryRules closedExcept(Set<String> interfaces) {
+        return new ExitQueryRules(device, uplinks, exits, silent, interfaces);
     }
 
     private static String family(boolean isV6) {
@@ -47,6 +59,10 @@ record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits,
         String ofDaemon = "meta mark 0x" + Integer.toHexString(RoutingRule.OWN_MARK) + " accept";
         // Peers may ask a name server in a network that this host claims.
         String ofPeers = "iifname " + Firewall.names(List.of(device, KernelWireGuard.nameBeside(device))) + " accept";
+        // Queries with destination NAT go to containers.
+        String byUnknown = known.isEmpty()
+                ? ""
+                : "\nct status dnat accept\n" + reject("oifname != " + Firewall.names(new TreeSet<>(known)));
         return new Firewall.Table(family(isV6), InternetAccess.QUERIES_TABLE,
                 Firewall.chain("own", "nat hook output priority -90",
                         List.of(ofDaemon, bound, redirect(byUplink, exit), redirect(toSilent, exit)))
@@ -55,9 +71,9 @@ record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits,
                                         redirect("fib daddr . mark " + byUplink, exit), redirect(toSilent, exit)))
                         + Firewall.chain("source", "nat hook postrouting priority 90", List.of(source(byUplink, exit)))
                         + Firewall.chain("closed_own", "filter hook output priority 10",
-                                List.of(ofDaemon, reject(byUplink)))
+                                List.of(ofDaemon, reject(byUplink) + byUnknown))
                         + Firewall.chain("closed_passed", "filter hook forward priority 10",
-                                List.of(ofPeers, reject(byUplink))));
+                                List.of(ofPeers, reject(byUplink) + byUnknown)));
     }
 
     private static String redirect(String matching, @Nullable IpAddress exit) {
@@ -78,7 +94,7 @@ record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits,
     }
 
     /** Also ends connections that began before these rules were loaded. */
-    private static String reject(String byUplink) {
-        return byUplink + " udp dport 53 reject\n" + byUplink + " tcp dport 53 reject with tcp reset";
+    private static String reject(String matching) {
+        return matching + " udp dport 53 reject\n" + matching + " tcp dport 53 reject with tcp reset";
     }
 }

@@ -31,11 +31,10 @@ import java.util.stream.Collectors;
  */
 record NameServerRoutes(String device, Set<String> uplinks, List<IpAddress> own, List<IpAddress> viaUplink,
         List<IpAddress> viaExit, boolean areSentByHost) {
-    static NameServerRoutes read(HostSystem system, int meshIndex) throws IOException {
+    static NameServerRoutes read(HostSystem system, List<Link> links, int meshIndex) throws IOException {
         RoutingConfiguration routing = system.routing();
         List<IpAddress> own = routing.addresses().stream().filter(local -> local.interfaceIndex() == meshIndex)
                 .map(local -> IpAddress.of(local.address())).toList();
-        List<Link> links = routing.links();
         Set<Integer> uplinks = new HashSet<>();
         routing.routes(RouteFilter.table(Route.MAIN_TABLE)
                 .where(route -> route.isDefault() && route.type() == RouteType.UNICAST))
