@@ -159,6 +159,18 @@ class ExitClosedIT {
     }
 
     @Test
+    void exitOffWithoutADaemonTakesEffectAtTheNextStart() {
+        a.meshd("down").orThrow();
+
+        assertThat(a.meshd("exit", "off").orThrow().out()).contains("once the daemon starts", "down --open`");
+        assertThat(a.pings(world.address())).isFalse();
+
+        a.up();
+        await(SOON, this::warnings, () -> assertSucceeds(a.ping(world.address())));
+        assertThat(beside()).isPositive();
+    }
+
+    @Test
     void onlyTheOperatorOpensTheWay() throws IOException {
         a.meshd("down").orThrow();
         assertThat(a.pings(world.address())).isFalse();
@@ -179,7 +191,6 @@ class ExitClosedIT {
         a.up();
         await(SOON, () -> assertSucceeds(a.ping(world.address())));
         a.meshd("down").orThrow();
-        assertThat(a.meshd("exit", "off").orThrow().out()).contains("once the daemon starts", "down --open`");
         a.meshd("untrust", "exit").orThrow();
         a.up();
         await(SOON, this::warnings, () -> {
