@@ -1,14 +1,14 @@
 package io.meshd.daemon.it;
 
 import io.meshd.library.MeshHost;
+import io.meshd.testing.RealTime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /** Sends its last bytes in a shutdown hook, for {@link LibraryIT}. Its arguments are a directory and an invitation. */
 final class ExitingProgram {
@@ -23,7 +23,7 @@ final class ExitingProgram {
         List<Socket> sockets = List.of(mesh.connect("db", PORT),
                 new Socket(InetAddress.getLoopbackAddress(), mesh.forward("db", PORT).number()));
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
+            RealTime.pass(Duration.ofSeconds(1));
             for (Socket socket : sockets) {
                 try (socket) {
                     socket.getOutputStream().write(new byte[BYTES]);
@@ -32,6 +32,7 @@ final class ExitingProgram {
                 }
             }
         }));
-        LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(3));
+        // The hook must be 2 s old. LockSupport.parkNanos could return at once, by a permit left from the connects.
+        RealTime.pass(Duration.ofSeconds(3));
     }
 }
