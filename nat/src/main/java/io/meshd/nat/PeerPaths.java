@@ -610,6 +610,12 @@ public final class PeerPaths extends DeadlineHeap.Member {
         return path == null ? null : path.state();
     }
 
+    /** Whether the path to an endpoint works, and has answered at or after this time. */
+    public boolean isProvenSince(Endpoint endpoint, long sinceNanos) {
+        Path path = candidates.find(endpoint);
+        return path != null && path.state() == PathState.ALIVE && path.answeredNanos() - sinceNanos >= 0;
+    }
+
     /** Whether a direct path to such an address works. */
     public boolean isAliveAt(Predicate<InetSocketAddress> address) {
         return candidates.alive().anyMatch(address);

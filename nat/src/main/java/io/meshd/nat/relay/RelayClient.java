@@ -407,7 +407,7 @@ public final class RelayClient {
     /** Probes would choose between relays by their speed, so a marked relay comes first by being the only one left. */
     private void closeNeedlessFallbacks(long nowNanos, Need need, Outbox out) {
         for (ClientChannel channel : List.copyOf(need.channels.values())) {
-            if (isFallback(channel) && channel.isOpen() && (hasMarkedPath(need)
+            if (isFallback(channel) && channel.isOpen() && (hasMarkedPath(need, channel.openedNanos)
                     || (need.fallbackNanos == Deadlines.NEVER && Deadlines.isDue(channel.nextNanos, nowNanos)
                             && !channel.endpoint.equals(paths.of(need.peer).chosen())))) {
                 close(nowNanos, need, channel, out);
@@ -415,20 +415,25 @@ public final class RelayClient {
         }
     }
 
-    private boolean hasMarkedPath(Need need) {
-        return need.channels.values().stream().anyMatch(channel -> !isFallback(channel)
-                && relayState(channel.relay) == RelayState.USABLE && pathState(channel) == PathState.ALIVE);
+    /** An older answer proves nothing: an idle node does not notice a failure for which the far end asks a fallback. */
+    private boolean hasMarkedPath(Need need, long sinceNanos) {
+        return need.channels.values().stream()
+                .anyMatch(channel -> !isFallback(channel) && relayState(channel.relay) == RelayState.USABLE
+                        && paths.of(need.peer).isProvenSince(channel.endpoint, sinceNanos));
     }
 
-    /** The nearest members are in this host's own network and fail as it does, so those that have refused come last. */
+    /**
+     * Asks a preferred member whenever its pause allows. The nearest members are in this host's own network and fail as
+     * it does, so of the others, those that have refused come last.
+     */
     private void requestFallback(long nowNanos, Need need, Outbox out) {
         if (!Deadlines.isDue(need.fallbackNanos, nowNanos)) {
             nextNanos = Deadlines.earlier(nextNanos, need.fallbackNanos);
         } else if (need.channels.values().stream()
                 .noneMatch(channel -> relayState(channel.relay) == RelayState.USABLE && isReady(channel, nowNanos))) {
             askable(nowNanos, need, fallbacks)
-                    .min(Comparator.comparingInt(need::tries).thenComparing(member -> !preferred.contains(member))
-                            .thenComparingLong(this::rttNanos))
+                    .min(Comparator.comparing((PublicKey member) -> !preferred.contains(member))
+                            .thenComparingInt(need::tries).thenComparingLong(this::rttNanos))
                     .ifPresent(member -> requestChannel(nowNanos, need, member, out));
         }
     }

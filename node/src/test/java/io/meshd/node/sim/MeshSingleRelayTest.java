@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.testing.TestSeeds;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,6 +60,43 @@ class MeshSingleRelayTest {
         office.relay.crash();
         assertThat(office.connectNanos(office.unconnected().subList(0, 20), 30 * SECOND))
                 .allMatch(nanos -> nanos < 10 * SECOND);
+    }
+
+    /** The receiver is idle, so it does not know yet that its path through the marked relay has failed. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aPairThatUsedTheRelayBeforeItsCrashGetsTheStandbyRelay(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = new Office(network, 36, site -> site == 1 || site == 2
+                ? NatBoxBehaviour.SYMMETRIC_RANDOM
+                : Office.CONE).fill();
+        network.run(5 * 60 * SECOND);
+        List<Office.Pair> pairs = IntStream.range(3, 7)
+                .mapToObj(i -> new Office.Pair(office.members.get(i), office.members.get(i + 4))).toList();
+        assertThat(office.connectNanos(pairs, 30 * SECOND)).allMatch(nanos -> nanos < SECOND);
+        network.run(20 * SECOND);
+
+        office.relay.crash();
+
+        assertThat(office.connectNanos(pairs, 30 * SECOND)).allMatch(nanos -> nanos < 3 * SECOND);
+    }
+
+    /** Hosts behind symmetric NATs lack sessions with their neighbours in the order of keys, which pass signals on. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void hostsBehindConeNatsConnectWithoutAnyAdministrator(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = new Office(network, HOSTS,
+                site -> site % 3 == 1 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE).fill();
+        network.run(12 * 60 * SECOND);
+        Predicate<SimulatedHost> isCone = host -> (office.members.indexOf(host) + 1) / 4 % 3 != 1;
+
+        office.relay.crash();
+        office.administrator.crash();
+
+        List<Office.Pair> pairs = office.unconnected().stream()
+                .filter(pair -> isCone.test(pair.from()) && isCone.test(pair.to())).limit(PAIRS).toList();
+        assertThat(office.connectNanos(pairs, 30 * SECOND)).allMatch(nanos -> nanos < 10 * SECOND);
     }
 
     /** Meanwhile another member relays between the two, and the marked relay cannot serve that host. */
