@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.protocol.MemberState;
 import io.meshd.protocol.PathClass;
+import io.meshd.testing.SuccessRate;
 import io.meshd.testing.TestSeeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +48,28 @@ class BusyOfficeTest {
             }
             assertThat(waiting).as("the hosts whose join fails").isEmpty();
         }
+    }
+
+    /** Without these paths, hosts behind symmetric NATs would be cut off when the relay crashes. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Tag("nightly")
+    void aStandbyRelayFindsTheDirectPathsThatItHadNoTimeFor(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed, false);
+        Office office = new Office(network, 36, site -> site % 3 == 1 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE);
+        SimulatedHost standby = office.administrator;
+        SimulatedProcessor core = new SimulatedProcessor(network, 1);
+        standby.runIn(node -> new SimulatedDaemon(network, standby, node, core));
+        core.speed(0.03);
+        office.fill();
+        network.run(240 * SECOND);
+
+        core.speed(1);
+        network.run(300 * SECOND);
+
+        SuccessRate.assertMostly(90, () -> assertThat(office.members)
+                .filteredOn(member -> standby.view(member).pathClass().compareTo(PathClass.RELAY) >= 0)
+                .as("the members without a direct path to the standby relay").isEmpty());
     }
 
     /** At rest, the relay needs less than half of its twentieth of a core. Its return brings it much more work. */

@@ -136,11 +136,15 @@ public final class PortSearch {
 
     /** Requests a search, because rounds of signals have failed. */
     public void want(long nowNanos, PublicKey peer) {
-        Long untilNanos = pausedUntilNanos.get(peer);
-        if (allowed && (untilNanos == null || nowNanos - untilNanos >= 0)) {
+        if (allowed && !isPaused(nowNanos, peer)) {
             pausedUntilNanos.remove(peer);
             wanted.putIfAbsent(peer, nowNanos);
         }
+    }
+
+    private boolean isPaused(long nowNanos, PublicKey peer) {
+        Long untilNanos = pausedUntilNanos.get(peer);
+        return untilNanos != null && nowNanos - untilNanos < 0;
     }
 
     /** Forgets a peer that is no longer trusted. */
@@ -424,10 +428,28 @@ public final class PortSearch {
      * Whether this node, as a standby relay, needs a direct path to an idle peer. The search must come before the
      * marked relay fails, because a host behind a hard NAT gets signals only through that relay.
      */
-    private boolean isForStandby(long nowNanos, PeerPaths peerPaths) {
+    private boolean isNeededForStandby(long nowNanos, PeerPaths peerPaths) {
         return context.isStandbyRelay() && context.mapping() == MappingBehaviour.ENDPOINT_INDEPENDENT
-                && isRelayEnough(peerPaths) && peerPaths.isSparing(nowNanos) && !peerPaths.mayWait(nowNanos)
+                && isRelayEnough(peerPaths) && peerPaths.isSparing(nowNanos);
+    }
+
+    /** Whether such a search may begin now. */
+    private boolean isForStandby(long nowNanos, PeerPaths peerPaths) {
+        return isNeededForStandby(nowNanos, peerPaths) && !peerPaths.mayWait(nowNanos)
                 && PathTimings.since(failedNanos, nowNanos) > STANDBY_PAUSE_NANOS;
+    }
+
+    /**
+     * Whether this node, as a standby relay, still owes a peer a search that the limits allow. It may have been busy when
+     * the peer's last signal came, and then needs another one.
+     */
+    public boolean isPendingForStandby(long nowNanos, PublicKey peer) {
+        LastSignal last = lastSignals.get(peer);
+        InetAddress outside = last == null ? null : outside(last.signal);
+        return last != null && outside != null && isNeededForStandby(nowNanos, paths.of(peer)) && !isOwn(outside)
+                && (last.signal.mapping().isDependent() || last.signal.mapping() == MappingBehaviour.UNKNOWN)
+                && !isPaused(nowNanos, peer)
+                && !budget.isExhausted(nowNanos, peer, context.network(), outside) && !budget.isLow();
     }
 
     /** Whether a marked relay carries the packets, and no third host needs a direct path to this peer for relaying. */

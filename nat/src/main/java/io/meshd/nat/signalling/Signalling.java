@@ -60,6 +60,8 @@ public final class Signalling {
     static final long ROUND_WANTED_NANOS = 60 * SECONDS;
     /** Longest time between rounds while a relay is used and no packets flow. */
     static final long ROUND_IDLE_NANOS = 300 * SECONDS;
+    /** Longest time between rounds while a standby relay waits for its turn to search for the peer's port. */
+    static final long ROUND_STANDBY_NANOS = 30 * SECONDS;
     /** The shortest time between two rounds. */
     static final long ROUND_LEAST_NANOS = SECONDS;
     /** A port search is requested with the round that follows this many failed ones. Further rounds rarely succeed. */
@@ -163,6 +165,21 @@ public final class Signalling {
             state.nextNanos = Deadlines.earlier(state.nextNanos, earliestRoundNanos(state, nowNanos + GRACE_NANOS));
         }
         rounds.set(peer, state.nextNanos);
+    }
+
+    /**
+     * Begins to signal an idle peer that this node, as a standby relay, reaches only through another relay. No packet asks
+     * for a direct path to it, but other members will need one when that relay fails.
+     */
+    public void seekForStandby(long nowNanos, PeerPaths peerPaths) {
+        if (allowed && peerPaths.pathClass() == PathClass.RELAY && context.isStandbyRelay()
+                && !peerPaths.mayWait(nowNanos)) {
+            SignallingState state = states.computeIfAbsent(peerPaths.peer(), _ -> new SignallingState());
+            if (!state.isUnderWay()) {
+                state.nextNanos = earliestRoundNanos(state, nowNanos + GRACE_NANOS);
+                rounds.set(peerPaths.peer(), state.nextNanos);
+            }
+        }
     }
 
     /**
@@ -404,9 +421,11 @@ public final class Signalling {
                 && (!peerPaths.isDispensable(nowNanos) || context.isNeededForRelaying(peer))) {
             search.want(nowNanos + SEARCH_GRACE_NANOS, peer);
         }
-        state.nextNanos = nowNanos
-                + PathTimings.doubled(state.isSparing ? ROUND_SPARING_NANOS : ROUND_FIRST_NANOS, state.rounds,
-                        isWanted ? ROUND_WANTED_NANOS : ROUND_IDLE_NANOS);
+        long longestNanos = search.isPendingForStandby(nowNanos, peer)
+                ? ROUND_STANDBY_NANOS
+                : isWanted ? ROUND_WANTED_NANOS : ROUND_IDLE_NANOS;
+        state.nextNanos = nowNanos + PathTimings.doubled(state.isSparing ? ROUND_SPARING_NANOS : ROUND_FIRST_NANOS,
+                state.rounds, longestNanos);
         state.roundSent(nowNanos);
     }
 

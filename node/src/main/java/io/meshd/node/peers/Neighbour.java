@@ -473,6 +473,8 @@ public final class Neighbour {
             tunnel.setSparing(paths.isSparing(nowNanos));
             if (isOutOfReach(nowNanos)) {
                 signalling.seek(nowNanos, paths.peer());
+            } else {
+                signalling.seekForStandby(nowNanos, paths);
             }
         }
     }
