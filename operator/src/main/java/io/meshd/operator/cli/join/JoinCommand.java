@@ -64,6 +64,11 @@ public final class JoinCommand implements Command {
      * host that starts slowly is also slow in its first handshakes.
      */
     private static final Duration ANSWER_MIN = Duration.ofSeconds(6);
+    /**
+     * More time for the inviter once another member has answered. The network works then, and the inviter is probably
+     * busy with other newcomers.
+     */
+    private static final Duration BUSY_INVITER_MAX = Duration.ofSeconds(100);
 
     private final NodeRunner runner;
 
@@ -174,7 +179,7 @@ public final class JoinCommand implements Command {
                 JoinReport report = new JoinReport(joining.invitation(), joining.inviterName(),
                         joining.identity().publicKey(), welcome.welcome(),
                         daemon.awaitAnswer(joining.invitation().inviter(),
-                                joining.inviterName(), "this host has joined", endNanos));
+                                joining.inviterName(), "this host has joined", endNanos, BUSY_INVITER_MAX));
                 Bytes log = welcome.welcome().founders();
                 if (mayMove && log.length() > 0) {
                     new Moving(invocation, joining.invitation(), log, invocation.has(FORCE))

@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Starts or reloads the daemon of a host that has just joined, and waits until the inviter has answered it. */
@@ -178,12 +179,21 @@ final class JoinedDaemon {
      * Waits until the daemon has completed a handshake with the other host. Returns the addresses of this host in the
      * mesh.
      *
-     * @param done what has succeeded before, for the error message
+     * @param done  what has succeeded before, for the error message
+     * @param extra how much longer to wait if other hosts have answered by {@code endNanos}
      */
-    List<String> awaitAnswer(PublicKey peer, String name, String done, long endNanos)
+    List<String> awaitAnswer(PublicKey peer, String name, String done, long endNanos, Duration extra)
             throws CommandException, ControlException, IOException, InterruptedException {
-        for (int look = 1; !isThere(peer, done); look++) {
-            boolean isLate = System.nanoTime() - endNanos > 0;
+        boolean mayExtend = extra.isPositive();
+        long lastNanos = endNanos;
+        for (int look = 1; !hasAnswered(one -> peer.peerId().equals(one.peerId()), done); look++) {
+            boolean isLate = System.nanoTime() - lastNanos > 0;
+            if (isLate && mayExtend && hasAnswered(_ -> true, done)) {
+                isLate = false;
+                mayExtend = false;
+                lastNanos = System.nanoTime() + extra.toNanos();
+                invocation.note("other members have answered; waiting up to " + extra.toSeconds() + " s for " + name);
+            }
             WhyReport.Verdict verdict = isLate || (look > QUICK_LOOKS && look % PINGS_PER_VERDICT == 0)
                     ? verdict(peer)
                     : null;
@@ -267,9 +277,10 @@ final class JoinedDaemon {
         return ask(ControlRequest.Simple.PEERS, PeersReport.class, done).peers().size() > 1;
     }
 
-    private boolean isThere(PublicKey inviter, String done) throws CommandException, ControlException, IOException {
+    private boolean hasAnswered(Predicate<PeersReport.Peer> isMeant, String done)
+            throws CommandException, ControlException, IOException {
         return ask(ControlRequest.Simple.PEERS, PeersReport.class, done).peers().stream()
-                .anyMatch(peer -> inviter.peerId().equals(peer.peerId()) && peer.lastHandshake() != null);
+                .anyMatch(peer -> isMeant.test(peer) && peer.lastHandshake() != null);
     }
 
     /** Asks the daemon, and repeats a request that took too long. */

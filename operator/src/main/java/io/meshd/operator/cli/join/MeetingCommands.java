@@ -121,7 +121,7 @@ final class MeetingCommands {
         AdmitReport admitted = invocation.daemon().ask(new ControlRequest.Admit(answer.text()), AdmitReport.class);
         PublicKey newcomer = Objects.requireNonNull(PublicKey.ofPeerId(admitted.peerId()));
         List<String> _ = new JoinedDaemon(invocation).awaitAnswer(newcomer, admitted.name(),
-                "the invitation was accepted", System.nanoTime() + CALL_MAX.toNanos());
+                "the invitation was accepted", System.nanoTime() + CALL_MAX.toNanos(), Duration.ZERO);
         invocation.line("connected to " + admitted.name());
     }
 

@@ -15,6 +15,7 @@ import io.meshd.operator.cli.common.CommandLines;
 import io.meshd.operator.cli.common.CommandSpec;
 import io.meshd.operator.cli.common.Invocation;
 import io.meshd.operator.cli.daemon.Supervisor;
+import io.meshd.testing.RealTime;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -112,7 +114,32 @@ final class JoinedDaemonTest {
         PublicKey inviter = Identity.generate(new SecureRandom()).publicKey();
         daemon.node.willKnow("alpha", inviter.peerId());
         return new JoinedDaemon(invocation, supervisor).awaitAnswer(inviter, "alpha", "this host has joined",
-                System.nanoTime());
+                System.nanoTime(), Duration.ZERO);
+    }
+
+    @Test
+    void aSlowInviterGetsMoreTimeWhenAnotherMemberHasAnswered() throws Exception {
+        PublicKey inviter = Identity.generate(new SecureRandom()).publicKey();
+        FutureTask<List<String>> waiting = new FutureTask<>(() -> new JoinedDaemon(invocation, supervisor)
+                .awaitAnswer(inviter, "alpha", "this host has joined", System.nanoTime(), Duration.ofSeconds(100)));
+        Thread.startVirtualThread(waiting);
+        while (err.size() == 0 && !waiting.isDone()) {
+            RealTime.pass(Duration.ofMillis(10));
+        }
+
+        daemon.node.willKnow("alpha", inviter.peerId());
+
+        assertThat(waiting.get()).containsExactly("10.42.0.1/24");
+        assertThat(err.toString(UTF_8)).contains("other members have answered; waiting up to 100 s for alpha");
+    }
+
+    @Test
+    void thatTimeIsGivenOnlyOnce() {
+        PublicKey inviter = Identity.generate(new SecureRandom()).publicKey();
+
+        assertThatThrownBy(() -> new JoinedDaemon(invocation, supervisor).awaitAnswer(inviter, "alpha",
+                "this host has joined", System.nanoTime(), Duration.ofMillis(1))).isInstanceOf(CommandException.class)
+                .hasMessageStartingWith("this host has joined, but cannot connect");
     }
 
     @Test
