@@ -52,6 +52,21 @@ class GatewayIT extends GatewayLab {
     }
 
     @Test
+    void aRenamedInterfaceKeepsItsRulesAndIsRestored() {
+        connect();
+        claim(LAN);
+        await(SOON, () -> assertSucceeds(alpha.ping(PRINTER)));
+
+        shell("ip link set lan0 down; ip link set lan0 name lan1; ip link set lan1 up").orThrow();
+
+        await(SOON, () -> assertThat(shell("nft list ruleset").out())
+                .containsPattern("iifname .*lan1.* ip daddr != 224.0.0.0/4 drop"));
+        await(SOON, this::state, () -> assertSucceeds(alpha.ping(PRINTER)));
+        office.meshd("down").orThrow();
+        assertThat(shell("sysctl -n net.ipv4.conf.lan1.forwarding").out().strip()).isEqualTo("0");
+    }
+
+    @Test
     void rulesReturnThoughAFirewallReloadsDuringTheirRepair() throws IOException {
         firewall("nftables");
         connect();

@@ -3,6 +3,7 @@ package io.meshd.netio.host;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -70,6 +71,15 @@ public final class KernelForwarding {
         /** Returns the same, but leaves the IPv6 setting for all interfaces to another program. */
         public Changed withoutV6() {
             return new Changed(wasOn, devices, devices6, false, wasDefaultOn);
+        }
+
+        /** Returns the same with the new names of interfaces, which keep their settings when they are renamed. */
+        public Changed renamed(Map<String, String> newNames) {
+            return new Changed(wasOn, renamed(devices, newNames), renamed(devices6, newNames), v6, wasDefaultOn);
+        }
+
+        private static Set<String> renamed(Set<String> names, Map<String, String> newNames) {
+            return names.stream().map(name -> newNames.getOrDefault(name, name)).collect(Collectors.toSet());
         }
 
         /** One line for each family, for {@link #parse}. */

@@ -11,6 +11,7 @@ import io.meshd.netio.host.Firewall;
 import io.meshd.netio.host.KernelForwarding;
 import io.meshd.netio.host.KernelForwarding.Changed;
 import io.meshd.netio.host.Nftables;
+import io.meshd.netio.netlink.Link;
 import io.meshd.netio.netlink.RouteFilter;
 import io.meshd.netio.netlink.RoutingConfiguration;
 import io.meshd.netio.system.HostSystem;
@@ -19,9 +20,12 @@ import io.meshd.protocol.Warning;
 import io.meshd.protocol.status.WarningCode;
 import io.meshd.protocol.time.Deadlines;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +55,8 @@ final class GatewayKeeper implements HostMachine {
     private Set<Integer> meshInterfaces = Set.of();
     private GatewayPlan plan = new GatewayPlan(List.of(), List.of(), List.of(), List.of());
     private boolean isPlanOld = true;
+    /** The names of the interfaces by their numbers, when the plan was read. */
+    private Map<Integer, String> names = Map.of();
 
     /** Whether the host may have rules or settings of this class, perhaps from a daemon that was killed. */
     private boolean hasChangedHost;
@@ -133,7 +139,22 @@ final class GatewayKeeper implements HostMachine {
             finder.add(route);
             return false;
         }));
-        return finder.plan(system.routing().links(), ownInterfaces, meshInterfaces, wanted.devices());
+        List<Link> links = system.routing().links();
+        followRenames(links);
+        return finder.plan(links, ownInterfaces, meshInterfaces, wanted.devices());
+    }
+
+    /** Otherwise the setting of a renamed interface would count as another program's, and get no rule and no end. */
+    private void followRenames(List<Link> links) {
+        Map<String, String> newNames = new HashMap<>();
+        for (Link link : links) {
+            String before = names.get(link.index());
+            if (before != null) {
+                newNames.put(before, link.name());
+            }
+        }
+        changed = changed.renamed(newNames);
+        names = links.stream().collect(Collectors.toMap(Link::index, Link::name, (_, last) -> last));
     }
 
     /**
