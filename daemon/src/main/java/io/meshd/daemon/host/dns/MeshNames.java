@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
 final class MeshNames implements HostMachine {
     /** Interval for reading the hosts file while a unit of systemd is about to write it. */
     private static final long UNIT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    /** The kernel does not report that a firewall has flushed the rules, without which devices have no DNS. */
+    private static final long RULES_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final HostSystem system;
     private final MeshLink link;
@@ -51,6 +53,7 @@ final class MeshNames implements HostMachine {
     private NameService service = NameService.NONE;
     private boolean isDue;
     private boolean isRedirected;
+    private boolean redirectsDevices;
     private boolean awaitsUnit;
     /** Addresses at which another name server listens. It must find them free when it restarts. */
     private final Set<InetSocketAddress> taken = new HashSet<>();
@@ -98,6 +101,8 @@ final class MeshNames implements HostMachine {
             isDone &= register(nowNanos);
             warnings.set(Subject.FORWARDING, WarningCode.DNS, zone == null ? null : silentServers(zone.forwarded()));
             isDue = !isDone;
+        } else if (redirectsDevices) {
+            isDue = !serveDevices(nowNanos);
         }
         awaitsUnit = warnings.get(Subject.RESOLVER) == null && resolver.awaitsUnit();
         return isDue ? Result.FAILED : Result.DONE;
@@ -105,7 +110,8 @@ final class MeshNames implements HostMachine {
 
     @Override
     public long nextDeadlineNanos(long nowNanos) {
-        return awaitsUnit ? nowNanos + UNIT_POLL_NANOS : Deadlines.NEVER;
+        return Deadlines.earlier(awaitsUnit ? nowNanos + UNIT_POLL_NANOS : Deadlines.NEVER,
+                redirectsDevices ? nowNanos + RULES_POLL_NANOS : Deadlines.NEVER);
     }
 
     /** Listens for this host and its devices, and nowhere else. Returns false after a failure. */
@@ -159,15 +165,15 @@ final class MeshNames implements HostMachine {
     private boolean serveDevices(long nowNanos) {
         boolean hasPort = service.addresses().stream()
                 .allMatch(address -> listeners.addresses().contains(DnsListeners.at(address, port)));
-        boolean needsRules = !service.devices().isEmpty() && !hasPort;
-        String problem = needsRules ? devicePort.redirect(nowNanos, service) : null;
+        redirectsDevices = !service.devices().isEmpty() && !hasPort;
+        String problem = redirectsDevices ? devicePort.redirect(nowNanos, service) : null;
         if (problem == null && !service.devices().isEmpty() && forwarder.failsDevices()) {
             problem = DevicePort.NO_NAMES
                     + "the name server at 127.0.0.1 refuses their queries, or answers late or not at"
                     + " all: let it look up names for this host, or let it listen at another address";
         }
         warnings.set(Subject.DEVICES, WarningCode.DNS, problem);
-        return needsRules || devicePort.remove();
+        return redirectsDevices || devicePort.remove();
     }
 
     private boolean register(long nowNanos) {

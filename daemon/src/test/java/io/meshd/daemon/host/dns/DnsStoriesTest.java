@@ -55,6 +55,14 @@ final class DnsStoriesTest {
     }
 
     @Test
+    void theRulesForDevicesReturnWithoutACheckOfTheNetwork(@TempDir Path directory) throws IOException {
+        Story story = new Story(1, directory);
+        story.hasDevice = true;
+
+        story.quietly(story::assertThatFlushedRulesReturn);
+    }
+
+    @Test
     void theUnitForTheHostsFileIsAwaitedAndNotAskedTooOften(@TempDir Path directory) throws IOException {
         Path hosts = Files.writeString(directory.resolve("hosts"), OTHERS_LINE);
         Path request = directory.resolve(LinuxModel.MESH);
@@ -143,6 +151,16 @@ final class DnsStoriesTest {
                         hasDevice ? new NameService(List.of(OWN), Set.of(PHONE)) : NameService.NONE,
                         isExitNode ? List.of(OWN) : List.of(), Set.of(), Set.of()));
             }
+        }
+
+        void assertThatFlushedRulesReturn() {
+            converge();
+            host.nftables.bodies.keySet().removeAll(ownTables());
+            host.nftables.changed();
+
+            host.asDaemon(() -> process().runners().run(2 * LinuxModel.SECOND));
+
+            assertThat(ownTables()).contains("inet " + DevicePort.table(LinuxModel.MESH));
         }
 
         @Override
