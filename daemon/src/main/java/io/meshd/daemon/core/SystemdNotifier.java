@@ -117,8 +117,12 @@ public final class SystemdNotifier implements AutoCloseable {
         return () -> sendState("READY=1");
     }
 
+    /**
+     * Reports the stop, and asks for enough time for a cleanup with slow firewall programs. Otherwise systemd would kill
+     * the daemon after {@code meshd down}, take that for a failure, and start it again.
+     */
     public void stopping() {
-        sendState("STOPPING=1\nSTATUS=stopping");
+        sendState("STOPPING=1\nSTATUS=stopping\nEXTEND_TIMEOUT_USEC=" + TimeUnit.MINUTES.toMicros(1));
     }
 
     /**

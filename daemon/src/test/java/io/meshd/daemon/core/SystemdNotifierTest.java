@@ -51,7 +51,7 @@ class SystemdNotifierTest {
     /** Fails if the notifier has sent any further message. */
     private void assertSilence(SystemdNotifier notifier) throws InterruptedException {
         notifier.stopping();
-        assertThat(next()).startsWith("STOPPING=1\nSTATUS=");
+        assertThat(next()).isEqualTo("STOPPING=1\nSTATUS=stopping\nEXTEND_TIMEOUT_USEC=60000000");
     }
 
     private SystemdNotifier watched(String pid) {
