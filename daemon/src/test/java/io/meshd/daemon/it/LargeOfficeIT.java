@@ -3,6 +3,7 @@ package io.meshd.daemon.it;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.daemon.lab.LargeOffice;
+import io.meshd.daemon.lab.MachineLoad;
 import io.meshd.daemon.lab.MeasuredOffice.Attempt;
 import io.meshd.daemon.lab.OfficePlan;
 import io.meshd.daemon.lab.OfficePlan.Pair;
@@ -36,6 +37,8 @@ class LargeOfficeIT {
     private static final int HOSTS = Integer.getInteger("meshd.hosts", 48);
     /** By then, the sessions that the joins opened have expired. */
     private static final int MINUTES = Integer.getInteger("meshd.minutes", 11);
+
+    private static final Duration AFTER_CRASH_MAX = Duration.ofSeconds(10);
 
     /** A run takes long, so it goes on after a failure. */
     private final SoftAssertions softly = new SoftAssertions();
@@ -94,8 +97,19 @@ class LargeOfficeIT {
             judge("first connections", plan.pairsBeforeCrash(), office.connect(plan.pairsBeforeCrash()), byVersion);
 
             office.crashRelay();
-            judge("first connections after the relay's crash", plan.pairsAfterCrash(),
-                    office.connect(plan.pairsAfterCrash()), byVersion);
+            MachineLoad load = new MachineLoad();
+            List<Pair> pairs = plan.pairsAfterCrash();
+            List<Attempt> attempts = office.connect(pairs);
+            long limitMillis = (long) (AFTER_CRASH_MAX.toMillis() * load.slowdown());
+            judge("first connections after the relay's crash", pairs, attempts, byVersion);
+            for (int i = 0; i < pairs.size(); i++) {
+                Duration took = attempts.get(i).took();
+                if (took.compareTo(AFTER_CRASH_MAX) > 0 && byVersion.apply(pairs.get(i)) == Group.NEW_HOSTS) {
+                    IO.println(office.why(pairs.get(i)));
+                    softly.assertThat(took.toMillis()).as("milliseconds from %s after the crash", pairs.get(i))
+                            .isLessThanOrEqualTo(limitMillis);
+                }
+            }
         }
         softly.assertAll();
     }

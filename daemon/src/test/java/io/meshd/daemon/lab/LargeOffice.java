@@ -107,6 +107,14 @@ public final class LargeOffice implements MeasuredOffice, AutoCloseable {
                 .map(one -> one.get("name").asString() + ": " + one.get("health")).collect(Collectors.joining(", ")));
     }
 
+    /** What both hosts say about each other, and the administrator about each. It relays when the marked relay fails. */
+    public String why(OfficePlan.Pair pair) {
+        return Stream.of(pair, new OfficePlan.Pair(pair.to(), pair.from()), new OfficePlan.Pair(0, pair.from()),
+                new OfficePlan.Pair(0, pair.to()))
+                .map(one -> one + ": " + hosts.get(one.from()).meshd("why", OfficePlan.name(one.to())).out())
+                .collect(Collectors.joining("\n"));
+    }
+
     private Stream<MeshdHost> all() {
         return Stream.concat(Stream.of(relay), hosts.stream());
     }
