@@ -14,8 +14,9 @@ import java.util.regex.Pattern;
 public record RemedyStep(String text, boolean isCommand) {
 
     private static final Pattern BEGIN = Pattern.compile("`|(?:^|(?<=: )|(?<=\\bthen )|(?<=, or )|(?<=otherwise ))"
-            + "(?:apt|chgrp|chmod|chown|df|dnf|docker|echo|findmnt|firewall-cmd|getent|ip|ip6?tables\\S*|journalctl|ls"
-            + "|meshd|mkdir|modprobe|mv|nft|resolvectl|rm|setpriv|ss|sudo|sysctl|systemctl|timedatectl|tracepath|ufw) ");
+            + "(?:apt|chgrp|chmod|chown|df|dnf|docker|echo|findmnt|firewall-cmd|for \\w in|getent|ip|ip6?tables\\S*"
+            + "|journalctl|ls|meshd|mkdir|modprobe|mv|nft|resolvectl|rm|setpriv|ss|sudo|sysctl|systemctl|timedatectl"
+            + "|tracepath|ufw) ");
 
     /** Splits a remedy. Its words stay in their order. */
     public static List<RemedyStep> of(String remedy) {

@@ -17,6 +17,7 @@ final class RemedyStepTest {
             chmod 600 '/a, b/key' % [chmod 600 '/a, b/key']
             nft -f a; nft -f b; then meshd reload % [nft -f a; nft -f b] <then> [meshd reload]
             put it in `sysctls`, or run `meshd export` there % <put it in `sysctls`, or run> [meshd export] <there>
+            as root: for i in a; do ip x $i; done, which saves % <as root:> [for i in a; do ip x $i; done] <which saves>
             an open ` stays % <an open ` stays>
             """)
     void commandsStandApartFromWords(String remedy, String expected) {
