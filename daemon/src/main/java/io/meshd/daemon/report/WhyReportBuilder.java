@@ -219,7 +219,8 @@ public final class WhyReportBuilder {
         List<Warning> warnings = new ArrayList<>();
         for (NeighbourView view : neighbours) {
             IpAddress source = node.foreignSource(reportBuilder.nowNanos(), view.grant().tunnelKey());
-            if (source != null && !owns(view, source) && !source.toInetAddress().isLinkLocalAddress()) {
+            if (source != null && !owns(view, source) && !source.toInetAddress().isLinkLocalAddress()
+                    && !source.toInetAddress().isAnyLocalAddress()) {
                 String name = view.grant().name();
                 String remedy = neighbours.stream().filter(other -> owns(other, source)).findFirst()
                         .map(owner -> "it belongs to " + owner.grant().name() + ". If " + name
