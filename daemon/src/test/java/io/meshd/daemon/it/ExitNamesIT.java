@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** With an exit node, no DNS query of the host leaves beside it, or {@code status} says so. */
@@ -215,13 +217,16 @@ class ExitNamesIT {
         assertThat(marker).doesNotExist();
     }
 
-    @Test
-    void anUplinkThatAppearsWhileTheDaemonIsStoppedGetsNoQueries() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUplinkThatConnectsWhileTheDaemonIsStoppedGetsNoQueries(boolean existsBefore) {
+        String plug = "ip link add usb0 type veth peer name phone netns " + home.machine().namespace();
+        a.host().run("sh", "-ec", existsBefore ? plug : "true").orThrow();
         useExit();
         await(SOON, this::warnings, () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
         a.meshd("down").orThrow();
 
-        a.host().run("sh", "-ec", "ip link add usb0 type veth peer name phone netns " + home.machine().namespace()
+        a.host().run("sh", "-ec", (existsBefore ? "true" : plug)
                 + "; ip address add 192.168.42.2/24 dev usb0; ip link set usb0 up").orThrow();
         home.machine().run("sh", "-ec", "ip address add 192.168.42.1/24 dev phone; ip link set phone up").orThrow();
         long before = askedRouter();

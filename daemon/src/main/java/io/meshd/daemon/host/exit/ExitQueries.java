@@ -7,6 +7,7 @@ import io.meshd.identity.TunnelKey;
 import io.meshd.netio.exit.InternetAccess;
 import io.meshd.netio.host.Firewall;
 import io.meshd.netio.netlink.Link;
+import io.meshd.netio.netlink.LocalAddress;
 import io.meshd.netio.system.HostSystem;
 import io.meshd.node.RouteView;
 import io.meshd.protocol.status.WarningCode;
@@ -39,7 +40,7 @@ final class ExitQueries {
     private final WarningSet warnings;
     /** Also the uplinks that are gone, because they may return. */
     private final Set<String> uplinks = new HashSet<>();
-    /** All interfaces that the host had when the uplinks were last determined. */
+    /** The interfaces that had an address when the uplinks were last determined. */
     private Set<String> interfaces = Set.of();
     /** The exit node that has answered queries and gets all further ones. Saved for the next start. */
     private @Nullable TunnelKey answering;
@@ -85,10 +86,14 @@ final class ExitQueries {
             reset();
             return unload();
         }
+        Set<Integer> connected = system.routing().addresses().stream()
+                .filter(local -> !local.address().isLinkLocalAddress()).map(LocalAddress::interfaceIndex)
+                .collect(Collectors.toSet());
         List<Link> links = system.routing().links();
         NameServerRoutes servers = NameServerRoutes.read(system, links, wanted.index());
         uplinks.addAll(servers.uplinks());
-        interfaces = links.stream().map(Link::name).filter(Firewall::isPlain).collect(Collectors.toSet());
+        interfaces = links.stream().filter(link -> connected.contains(link.index())).map(Link::name)
+                .filter(Firewall::isPlain).collect(Collectors.toSet());
         RouteView planned = wanted.plan().stream()
                 .filter(view -> view.prefix().isDefaultRoute() && !view.prefix().address().isV6()).findFirst()
                 .orElse(null);
@@ -182,7 +187,7 @@ final class ExitQueries {
         return nftProblem.isEmpty();
     }
 
-    /** Loads the rules that stay when the daemon stops: the last ones, and a block for interfaces that appear later. */
+    /** Loads the rules that stay when the daemon stops: the last ones, and a block for interfaces that connect later. */
     void leaveClosed(long nowNanos) {
         if (loaded != null) {
             boolean _ = load(nowNanos, loaded.closedExcept(interfaces));
