@@ -51,6 +51,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
     private boolean isForgotten;
     private boolean hasSession;
     private long usedNanos = Deadlines.NEVER;
+    private long heardNanos = Deadlines.NEVER;
     private long sparedUntilNanos = Deadlines.NEVER;
     private @Nullable PublicKey signaler;
     private long signaledNanos = Deadlines.NEVER;
@@ -159,6 +160,20 @@ public final class PeerPaths extends DeadlineHeap.Member {
     /** Whether it is enough to know that a path answers, because the peer is one of a crowd and carries no packets. */
     public boolean isSparing(long nowNanos) {
         return agenda.isCrowd && PathTimings.since(usedNanos, nowNanos) > PathTimings.USED_NANOS;
+    }
+
+    /**
+     * Whether the peer is one of a crowd, and has been heard since the last packet of the host. Nobody waits for a path to
+     * it then, even if its path has failed meanwhile.
+     */
+    public boolean isAnsweredInCrowd() {
+        return agenda.isCrowd && hasSession && heardNanos != Deadlines.NEVER
+                && (usedNanos == Deadlines.NEVER || heardNanos - usedNanos >= 0);
+    }
+
+    /** Whether the peer is one of a crowd, and packets of the host have lately waited for a session that it lacks. */
+    public boolean isAwaitedInCrowd(long nowNanos) {
+        return agenda.isCrowd && !hasSession && !isSparing(nowNanos);
     }
 
     /** Whether packets of the host flow to the peer. */
@@ -730,6 +745,7 @@ public final class PeerPaths extends DeadlineHeap.Member {
         Path chosen = choice.chosen();
         boolean wasSilent = PathTimings.since(path.heardNanos(), nowNanos) > PathTimings.FRESH_NANOS;
         path.heard(nowNanos);
+        heardNanos = nowNanos;
         if (path == chosen) {
             monitor.heard(nowNanos);
             validation.heard(monitor.isLossRelevant(nowNanos), nowNanos);

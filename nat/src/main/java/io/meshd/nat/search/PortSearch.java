@@ -374,7 +374,7 @@ public final class PortSearch {
         }
         SearchRole role = SearchRole.of(context.mapping(), last.signal.mapping());
         if (role == null && (first != Search.Phase.ASKING || peerPaths.isFlowing(nowNanos)
-                || isForStandby(nowNanos, peerPaths))) {
+                || peerPaths.isAwaitedInCrowd(nowNanos) || isForStandby(nowNanos, peerPaths))) {
             role = SearchRole.guess(context.mapping(), last.signal.mapping());
         }
         InetSocketAddress stableEndpoint = role == SearchRole.HARD ? stableEndpoint(last.signal) : null;
@@ -533,9 +533,14 @@ public final class PortSearch {
         if (peerPaths == null || peerPaths.hasWorkingDirectPath()) {
             paths.tally().searchesFound += current.isCounted ? 1 : 0;
             // A successful search is refunded, because a laptop without a relay needs one each time it wakes.
-            if (current.isCounted && (needsDirectPath || context.isStandbyRelay()) && peerPaths != null
+            // Beside a marked relay it counts, but another may follow soon: a router that restarts loses the path.
+            if (current.isCounted && peerPaths != null
                     && peerPaths.isAliveAt(at -> at.getAddress().equals(current.outside))) {
-                budget.refund(nowNanos, current.peer, current.outside);
+                if (needsDirectPath || context.isStandbyRelay()) {
+                    budget.refund(nowNanos, current.peer, current.outside);
+                } else {
+                    budget.allowRetry(nowNanos, current.peer);
+                }
             }
             end(nowNanos, current, "a direct path works", out);
             return;
@@ -577,7 +582,7 @@ public final class PortSearch {
     private boolean retryIfCutShort(long nowNanos, Search current) {
         boolean isShort = current.isCounted && current.flows() < Search.FLOWS_A_SECOND;
         if (isShort) {
-            budget.cutShort(nowNanos, current.peer);
+            budget.allowRetry(nowNanos, current.peer);
             wanted.put(current.peer, nowNanos + SearchBudget.PAUSE_NANOS);
         }
         return isShort;

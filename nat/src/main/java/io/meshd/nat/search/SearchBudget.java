@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * victim.
  *
  * <p>Usually a peer gets one search an hour for each pair of networks. It gets another after {@link #PAUSE_NANOS} if
- * the search is urgent or the last one was cut short. Peers that claim a victim's address cause at most
+ * the search is urgent, or the last one succeeded or was cut short. Peers that claim a victim's address cause at most
  * {@link #PER_TARGET_MAX} searches there in an hour, all together. The counts for a peer and an address start again
  * when this node changes its network. The peer's address is only its own claim, so {@link #PER_PEER_MAX} applies across
  * all its addresses.
@@ -109,8 +109,8 @@ final class SearchBudget {
         spent.addLast(new Spent(peer, network, null, nowNanos));
     }
 
-    /** Marks the last search for a peer as cut short: it counts, but another may follow soon. */
-    void cutShort(long nowNanos, PublicKey peer) {
+    /** Lets another search for a peer follow its last one soon. That one still counts. */
+    void allowRetry(long nowNanos, PublicKey peer) {
         Spent last = spent.peekLast();
         if (last != null && last.peer.equals(peer)) {
             spent.removeLast();

@@ -44,7 +44,7 @@ class SearchBudgetTest {
     void searchThatHardlyBeganIsMadeAgainSoonButNotForEver() {
         for (int i = 0; i < SearchBudget.PER_TARGET_MAX; i++) {
             assertThat(spend(ALPHA, HOME, 50)).isTrue();
-            budget.cutShort(now, ALPHA);
+            budget.allowRetry(now, ALPHA);
             assertThat(spend(ALPHA, HOME, 50)).isFalse();
             now += SearchBudget.PAUSE_NANOS;
         }
@@ -110,7 +110,7 @@ class SearchBudgetTest {
     private int failedSearchesInAnHour(PublicKey peer, int target) {
         int searches = 0;
         while (searches < 100 && spend(peer, HOME, target)) {
-            budget.cutShort(now, peer);
+            budget.allowRetry(now, peer);
             now += SearchBudget.PAUSE_NANOS;
             searches++;
         }
