@@ -425,11 +425,13 @@ public final class RelayClient {
     /**
      * Asks a preferred member whenever its pause allows. The nearest members are in this host's own network and fail as
      * it does, so of the others, those that have refused come last.
+     *
+     * <p>When the relay of a crowd fails, few members can replace it. Their places are left to packets that wait.
      */
     private void requestFallback(long nowNanos, Need need, Outbox out) {
         if (!Deadlines.isDue(need.fallbackNanos, nowNanos)) {
             nextNanos = Deadlines.earlier(nextNanos, need.fallbackNanos);
-        } else if (need.channels.values().stream()
+        } else if (!paths.of(need.peer).isAnsweredInCrowd() && need.channels.values().stream()
                 .noneMatch(channel -> relayState(channel.relay) == RelayState.USABLE && isReady(channel, nowNanos))) {
             askable(nowNanos, need, fallbacks)
                     .min(Comparator.comparing((PublicKey member) -> !preferred.contains(member))

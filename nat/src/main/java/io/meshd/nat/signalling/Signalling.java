@@ -69,7 +69,7 @@ public final class Signalling {
     /** The delay of the port search, in which that round may still succeed. */
     static final long SEARCH_GRACE_NANOS = 500 * MILLIS;
     /** Third peers that get a signal in each round, because one may have no session with the receiver. */
-    static final int MESSENGERS = 2;
+    public static final int MESSENGERS = 2;
     /**
      * The rate limit for signals in one peer's session: the burst, and the signals per second. It is enough for rounds
      * with several peers. A signal counts for the peer that delivers it, so that nobody can use up another peer's

@@ -5,6 +5,7 @@ import io.meshd.nat.CandidateKind;
 import io.meshd.nat.SignallingContext;
 import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.observed.OwnEndpoints;
+import io.meshd.nat.signalling.Signalling;
 import io.meshd.node.NodePlan;
 import io.meshd.node.peers.Neighbour;
 import io.meshd.node.sessions.Neighbours;
@@ -27,10 +28,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the questions of {@link io.meshd.nat.signalling.Signalling} about its node. Node thread. */
+/** Answers the questions of {@link Signalling} about its node. Node thread. */
 final class NodeSignallingContext implements SignallingContext {
     /**
      * A peer that was silent for longer may be gone. Membership pings each second, so another peer has been heard
@@ -120,7 +123,18 @@ final class NodeSignallingContext implements SignallingContext {
                                 now - one.tunnel.lastHeardNanos()));
             }
         }
-        return found.stream().sorted(Messenger.BEST_FIRST).map(Messenger::peer).toList();
+        List<PublicKey> sorted = found.stream().sorted(Messenger.BEST_FIRST).map(Messenger::peer).toList();
+        return isCrowd && isUrgent ? withStandbyInSecondRound(sorted) : sorted;
+    }
+
+    /** Without the marked relay, only a standby relay may reach a host behind a hard NAT. */
+    private List<PublicKey> withStandbyInSecondRound(List<PublicKey> messengers) {
+        Stream<PublicKey> standby = messengers.stream().filter(key -> {
+            Neighbour one = neighbours.of(key);
+            return one != null && one.hasCapability(Capability.STANDBY_RELAY) && !one.grant().relayCapable();
+        }).limit(1);
+        return Stream.of(messengers.stream().limit(Signalling.MESSENGERS), standby, messengers.stream())
+                .flatMap(Function.identity()).distinct().toList();
     }
 
     private static boolean isReached(Neighbour one, long now) {

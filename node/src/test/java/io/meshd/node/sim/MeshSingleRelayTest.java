@@ -4,9 +4,10 @@ import io.meshd.protocol.PathClass;
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.meshd.testing.SuccessRate;
 import io.meshd.testing.TestSeeds;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -62,6 +63,25 @@ class MeshSingleRelayTest {
                 .allMatch(nanos -> nanos < 10 * SECOND);
     }
 
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aPathThatASearchHasFoundIsFoundAgainAfterTheRouterRestarts(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = new Office(network, 13, site -> site == 1 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE)
+                .fill();
+        SimulatedHost hard = office.members.get(3);
+        SimulatedHost easy = office.members.getLast();
+
+        SuccessRate.assertMostly(80, () -> {
+            for (int restarts = 0; restarts < 2; restarts++) {
+                exchange(network, easy, hard, 90);
+                assertThat(easy.view(hard).pathClass()).as("after %d restarts", restarts)
+                        .isEqualTo(PathClass.SIGNALING_THEN_DIRECT);
+                Objects.requireNonNull(hard.segment().gateway).restart();
+            }
+        });
+    }
+
     /** The receiver is idle, so it does not know yet that its path through the marked relay has failed. */
     @ParameterizedTest
     @MethodSource("seeds")
@@ -81,6 +101,33 @@ class MeshSingleRelayTest {
         assertThat(office.connectNanos(pairs, 30 * SECOND)).allMatch(nanos -> nanos < 3 * SECOND);
     }
 
+    /** The standby relay serves 32 hosts, which is too few for all that have lately exchanged a packet. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void morePairsConnectThanTheStandbyRelayCanServe(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = new Office(network, HOSTS,
+                site -> site % 3 == 1 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE).fill();
+        network.run(5 * 60 * SECOND);
+        List<Office.Pair> pairs = office.unconnected();
+        assertThat(office.connectNanos(pairs.subList(0, 25), 30 * SECOND)).allMatch(nanos -> nanos < 10 * SECOND);
+        network.run(2 * SECOND);
+
+        office.relay.crash();
+        network.run(8 * SECOND);
+
+        assertThat(office.connectNanos(pairs.subList(25, 45), 30 * SECOND)).allMatch(nanos -> nanos < 3 * SECOND);
+        // The standby relay is now nearly full, so some of these pairs need a port search.
+        List<Office.Pair> more = pairs.stream().skip(45)
+                .filter(pair -> isCone(office, pair.from()) || isCone(office, pair.to())).limit(27).toList();
+        SuccessRate.assertMostly(80,
+                () -> assertThat(office.connectNanos(more, 30 * SECOND)).allMatch(nanos -> nanos < 20 * SECOND));
+    }
+
+    private static boolean isCone(Office office, SimulatedHost member) {
+        return (office.members.indexOf(member) + 1) / 4 % 3 != 1;
+    }
+
     /** Hosts behind symmetric NATs lack sessions with their neighbours in the order of keys, which pass signals on. */
     @ParameterizedTest
     @MethodSource("seeds")
@@ -89,13 +136,12 @@ class MeshSingleRelayTest {
         Office office = new Office(network, HOSTS,
                 site -> site % 3 == 1 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE).fill();
         network.run(12 * 60 * SECOND);
-        Predicate<SimulatedHost> isCone = host -> (office.members.indexOf(host) + 1) / 4 % 3 != 1;
 
         office.relay.crash();
         office.administrator.crash();
 
         List<Office.Pair> pairs = office.unconnected().stream()
-                .filter(pair -> isCone.test(pair.from()) && isCone.test(pair.to())).limit(PAIRS).toList();
+                .filter(pair -> isCone(office, pair.from()) && isCone(office, pair.to())).limit(PAIRS).toList();
         assertThat(office.connectNanos(pairs, 30 * SECOND)).allMatch(nanos -> nanos < 10 * SECOND);
     }
 
