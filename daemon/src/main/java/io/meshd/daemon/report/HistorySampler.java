@@ -33,8 +33,10 @@ import org.jspecify.annotations.Nullable;
  * sends nothing: a line is as good as the best path that leads over it. Node thread.
  */
 final class HistorySampler {
-    /** Membership pings somebody at least every 6 s. */
+    /** While packets flow, membership pings somebody at least every 6 s. */
     private static final long HEARD_NANOS = 8_000_000_000L;
+    /** Idle members ping each other within this time. */
+    private static final long IDLE_HEARD_NANOS = 65_000_000_000L;
     /** So long after the start, peers that are not reached yet are no outage. */
     private static final long STARTING_NANOS = 20_000_000_000L;
     /** In a large mesh, the peers behind a cut are missed one by one within this time. */
@@ -43,6 +45,9 @@ final class HistorySampler {
 
     private final long startedNanos;
     private Map<TunnelKey, Known> known = new HashMap<>();
+    private long sampledNanos;
+    /** The beginning of the last interval in which a ping was lost. */
+    private long lostNanos;
 
     /** The host's own network, of which the daemon knows without asking anybody. */
     interface Surroundings {
@@ -69,6 +74,8 @@ final class HistorySampler {
 
     HistorySampler(long startedNanos) {
         this.startedNanos = startedNanos;
+        this.sampledNanos = startedNanos;
+        this.lostNanos = startedNanos;
     }
 
     /** Returns what has happened in the seconds since the last call, with the line first. */
@@ -88,6 +95,7 @@ final class HistorySampler {
             Known before = known.get(view.grant().tunnelKey());
             Known now = remember(view, before, nowNanos);
             next.put(view.grant().tunnelKey(), now);
+            lostNanos = before != null && now.pings.lost() > before.pings.lost() ? sampledNanos : lostNanos;
             PeerState state = state(view, isReached.test(view), byTcp, nowNanos);
             Figures figures = since(before, now, line).state(state, (double) seconds)
                     .left(view.state() == MemberState.LEFT);
@@ -107,6 +115,7 @@ final class HistorySampler {
             }
         }
         known = next;
+        sampledNanos = nowNanos;
         if (witnesses.stream().anyMatch(one -> !one.isOutside && one.isReached && one.isDirect)) {
             witnesses.forEach(one -> one.figures.alone(!one.isOutside && !one.isReached));
         }
@@ -124,8 +133,11 @@ final class HistorySampler {
         return Prefix.around(ip, ip.isV6() ? SITE_PREFIX_LENGTH : ip.bits());
     }
 
-    private static boolean isHeard(NeighbourView view, long nowNanos) {
-        return view.lastHeardNanos() != null && nowNanos - view.lastHeardNanos() < HEARD_NANOS;
+    /** A longer silence is normal on an idle host, until a ping gets no answer. */
+    private boolean isHeard(NeighbourView view, long nowNanos) {
+        Long heardNanos = view.lastHeardNanos();
+        return heardNanos != null
+                && nowNanos - heardNanos < (heardNanos - lostNanos > 0 ? IDLE_HEARD_NANOS : HEARD_NANOS);
     }
 
     private static Known remember(NeighbourView view, @Nullable Known before, long nowNanos) {

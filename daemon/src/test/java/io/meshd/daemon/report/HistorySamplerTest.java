@@ -32,6 +32,9 @@ final class HistorySamplerTest {
     private final SplittableRandom random = new SplittableRandom(29);
     private final Map<String, PublicKey> keys = new HashMap<>();
     private long nowNanos = 100 * SECOND;
+    /** For how long nothing has come from any peer. */
+    private long silentNanos;
+    private long lostPings;
 
     /** A host in 192.168.0.0/16 whose router answers. */
     private static final class AtHome implements HistorySampler.Surroundings {
@@ -51,10 +54,10 @@ final class HistorySamplerTest {
         boolean isAlive = state == MemberState.ALIVE;
         return new NeighbourView(new PeerGrant(name, key, key.tunnelKey(), List.of(), false, null, null, 0), state,
                 null,
-                null, isAlive, null, isAlive ? nowNanos : 0, isAlive ? PathClass.DIRECT : PathClass.NONE,
+                null, isAlive, null, isAlive ? nowNanos - silentNanos : 0, isAlive ? PathClass.DIRECT : PathClass.NONE,
                 isAlive ? new Endpoint.Direct(new InetSocketAddress(address, 51_821)) : null, List.of(), List.of(),
                 null,
-                null, null, false, 0, 0, 0, 0, new PingView(0, 0, 0, 0, null, null), 0);
+                null, null, false, 0, 0, 0, 0, new PingView(lostPings, lostPings, 0, 0, null, null), 0);
     }
 
     private LineState line(NeighbourView... peers) {
@@ -79,6 +82,19 @@ final class HistorySamplerTest {
         nowNanos += 10 * SECOND;
 
         assertThat(line(peer("beta", "203.0.113.1", MemberState.DEAD), peer("gamma", address, state)))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, 0, UP", "30, 3, SILENT", "70, 0, SILENT"})
+    void theSilenceOfIdlePeersIsNoOutageUntilAPingIsLost(long seconds, long lost, LineState expected) {
+        line(peer("beta", "203.0.113.1", MemberState.ALIVE), peer("gamma", "203.0.113.2", MemberState.ALIVE));
+        nowNanos += seconds * SECOND;
+        silentNanos = seconds * SECOND;
+        lostPings = lost;
+
+        assertThat(
+                line(peer("beta", "203.0.113.1", MemberState.ALIVE), peer("gamma", "203.0.113.2", MemberState.ALIVE)))
                 .isEqualTo(expected);
     }
 
