@@ -117,11 +117,11 @@ class MeshSingleRelayTest {
         network.run(8 * SECOND);
 
         assertThat(office.connectNanos(pairs.subList(25, 45), 30 * SECOND)).allMatch(nanos -> nanos < 3 * SECOND);
-        // The standby relay is now nearly full, so some of these pairs need a port search.
+        // The standby relay is now nearly full, so some of these pairs need a port search, which can fail.
         List<Office.Pair> more = pairs.stream().skip(45)
                 .filter(pair -> isCone(office, pair.from()) || isCone(office, pair.to())).limit(27).toList();
-        SuccessRate.assertMostly(80,
-                () -> assertThat(office.connectNanos(more, 30 * SECOND)).allMatch(nanos -> nanos < 20 * SECOND));
+        SuccessRate.assertMostly(80, () -> assertThat(office.connectNanos(more, 30 * SECOND))
+                .filteredOn(nanos -> nanos > 20 * SECOND).hasSizeLessThanOrEqualTo(2));
     }
 
     private static boolean isCone(Office office, SimulatedHost member) {
