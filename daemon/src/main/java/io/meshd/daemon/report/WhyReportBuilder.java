@@ -28,6 +28,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -43,6 +44,9 @@ public final class WhyReportBuilder {
      * end.
      */
     private static final long DETOUR_NANOS = 60_000_000_000L;
+    /** The causes that NATs and relays explain, and that are no fault of the peer itself. */
+    private static final Set<Cause> OF_NATS = Set.of(Cause.NO_ANSWER, Cause.HARD_NAT, Cause.HARD_NATS,
+            Cause.RELAY_REFUSES, Cause.PATH_DIED);
     /** More would hide all other warnings. */
     private static final int WARNINGS_MAX = 5;
     private static final long SECOND_NANOS = 1_000_000_000L;
@@ -159,9 +163,18 @@ public final class WhyReportBuilder {
             return null;
         }
         Verdict verdict = node.inspection().verdict(reportBuilder.nowNanos(), view);
-        boolean isOpen = verdict == null || verdict.cause() == Cause.IDLE
+        boolean isOpen = verdict == null || verdict.cause() == Cause.IDLE || isSpared(view, verdict)
                 || ((!view.hasSession() || isRelayed) && verdict.cause() == Cause.TRYING);
         return isOpen ? null : verdict;
+    }
+
+    /**
+     * Whether a member of a crowd lacks a path that no program needs. A join opens sessions with many members, and a
+     * full relay may refuse them.
+     */
+    private boolean isSpared(NeighbourView view, Verdict verdict) {
+        return view.state() == MemberState.ALIVE && OF_NATS.contains(verdict.cause()) && isIdle(view)
+                && node.inspection().isCrowd();
     }
 
     /** Names the relays that are reached only over TCP, in one line; null if there are none. */

@@ -8,6 +8,7 @@ import io.meshd.daemon.report.ReportBuilder;
 import io.meshd.daemon.report.StatusWarnings;
 import io.meshd.daemon.report.WhyReportBuilder;
 import io.meshd.identity.PublicKey;
+import io.meshd.node.RelaySettings;
 import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
 import java.time.Instant;
@@ -91,6 +92,33 @@ final class OfficeWarningsTest {
                     .startsWith(far.getLast().name + " is reached only by the relay");
             network.run(3 * MINUTE + SECOND);
             assertThat(complaints(from)).isEmpty();
+        });
+    }
+
+    /** {@code join} opens sessions with the members that the newcomer may reach. */
+    @Test
+    void aSessionThatNoProgramNeedsMayFailWithoutAComplaint() {
+        Simulation.run("office-unneeded", 1, network -> {
+            Office office = new Office(network, 20, _ -> Office.CONE);
+            SimulatedHost from = office.members.getFirst();
+            SimulatedHost far = office.members.getLast();
+            network.cut(from, far);
+            network.hosts().forEach(host -> {
+                host.relaying(new RelaySettings(true, true, 0, 0, null, null, 0, host == office.relay));
+                host.offerFallback(false);
+            });
+            office.fill();
+            from.connect(far);
+
+            for (int i = 0; i < 6; i++) {
+                network.run(10 * SECOND);
+                assertThat(complaints(from)).isEmpty();
+            }
+            for (int second = 0; second < 30; second++) {
+                from.send(far);
+                network.run(SECOND);
+            }
+            assertThat(complaints(from)).anyMatch(complaint -> complaint.startsWith(far.name + ": "));
         });
     }
 

@@ -30,6 +30,7 @@ import io.meshd.node.sessions.Neighbours;
 import io.meshd.node.sessions.PeerDiscovery;
 import io.meshd.node.sessions.Relaying;
 import io.meshd.node.shaping.LineView;
+import io.meshd.protocol.MeshSize;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.Tunnel;
 import java.net.InetSocketAddress;
@@ -90,6 +91,11 @@ public final class NodeInspection {
     public boolean isIdle(long nowNanos, NeighbourView peer) {
         Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
         return neighbour == null || neighbour.isIdle(nowNanos);
+    }
+
+    /** See {@link MeshSize#isCrowd}. */
+    public boolean isCrowd() {
+        return MeshSize.isCrowd(neighbours.all().size());
     }
 
     /** Returns for how long a peer has been reached only by relays, although this node looks for a direct path. */

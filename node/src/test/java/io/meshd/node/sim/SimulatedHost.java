@@ -1043,6 +1043,11 @@ final class SimulatedHost implements NodeEnvironment, Station {
         turn(running -> running.echo(clockNanos(), other.key, 1, 1, Bytes.copyOf(new byte[8])));
     }
 
+    /** Opens a session for a command that sends no packet. */
+    void connect(SimulatedHost other) {
+        turn(running -> running.connect(clockNanos(), other.key));
+    }
+
     long echoReplies() {
         return echoReplies;
     }
