@@ -20,6 +20,16 @@ public final class SearchSockets {
 
     private @Nullable PublicKey helper;
     private long untilNanos = Deadlines.NEVER;
+    private boolean leadsToStandbyRelay;
+
+    /** Sets whether the peer is a standby relay, through which this node reaches others. Its socket is closed last. */
+    public void leadToStandbyRelay(boolean leads) {
+        leadsToStandbyRelay = leads;
+    }
+
+    public boolean leadsToStandbyRelay() {
+        return leadsToStandbyRelay;
+    }
 
     /** A port search for the peer begins. A path that it finds counts as found with the help of {@code third}. */
     public void begin(@Nullable PublicKey third) {

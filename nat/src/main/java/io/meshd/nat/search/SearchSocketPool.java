@@ -131,14 +131,20 @@ public final class SearchSocketPool {
         nextCheckNanos = kept.isEmpty() ? Deadlines.NEVER : nowNanos + CHECK_NANOS;
     }
 
-    /** Ranks a socket: 0 if it was never used, 1 if it was used earlier, 2 if it is in use. */
+    /**
+     * Ranks a socket: 0 if it was never used, 1 if it was used earlier. One that is in use has 2 if it leads to an idle
+     * member of a crowd, 4 if it leads to a standby relay, and else 3.
+     */
     private int usageRank(long nowNanos, int socket) {
         Kept one = kept.get(socket);
         PeerPaths peerPaths = one == null ? null : paths.find(one.peer);
         if (one == null || peerPaths == null) {
             return 0;
         }
-        return peerPaths.isInUse(nowNanos, socket) ? 2 : one.usedNanos == Deadlines.NEVER ? 0 : 1;
+        if (!peerPaths.isInUse(nowNanos, socket)) {
+            return one.usedNanos == Deadlines.NEVER ? 0 : 1;
+        }
+        return peerPaths.searchSockets().leadsToStandbyRelay() ? 4 : peerPaths.isSparing(nowNanos) ? 2 : 3;
     }
 
     private void drop(long nowNanos, int socket, Outbox out) {

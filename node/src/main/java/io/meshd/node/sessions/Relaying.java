@@ -180,8 +180,10 @@ public final class Relaying {
                 neighbour.isDirect = isDirect;
                 relays.permit(key, settings.allowed() && mayRelay(neighbour));
                 relays.permitFallback(key, isFallback(neighbour));
-                relays.prefer(key, neighbour.hasCapability(Capability.STANDBY_RELAY)
-                        && MeshSize.isCrowd(neighbours.all().size()));
+                boolean isStandby = neighbour.hasCapability(Capability.STANDBY_RELAY)
+                        && MeshSize.isCrowd(neighbours.all().size());
+                relays.prefer(key, isStandby);
+                neighbour.paths.searchSockets().leadToStandbyRelay(isStandby);
                 neighbour.paths.insistOnDirect(settings.isMarked() || neighbour.grant().relayCapable());
                 int wanted = settings.allowed() ? relaysWanted(nowNanos, neighbour) : 0;
                 relays.wantFallback(nowNanos, key,

@@ -82,6 +82,27 @@ class MeshSingleRelayTest {
         });
     }
 
+    /** A host keeps only eight of the sockets that its port searches have found. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void furtherSearchesDoNotCostThePathToTheStandbyRelay(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed, false);
+        Office office = new Office(network, 21, site -> site == 1 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE)
+                .fill();
+        SimulatedHost hard = office.members.get(3);
+        network.await(600 * SECOND, "a path to the standby relay",
+                () -> hard.view(office.administrator).pathClass() == PathClass.SIGNALING_THEN_DIRECT);
+        network.run(30 * SECOND);
+        office.relay.crash();
+
+        for (SimulatedHost easy : office.members.subList(7, 19)) {
+            for (int second = 0; second < 20; second++) {
+                exchange(network, easy, hard, 1);
+                assertThat(hard.view(office.administrator).pathClass()).isLessThan(PathClass.RELAY);
+            }
+        }
+    }
+
     /** The receiver is idle, so it does not know yet that its path through the marked relay has failed. */
     @ParameterizedTest
     @MethodSource("seeds")
