@@ -221,7 +221,7 @@ class ExitNamesIT {
     @ValueSource(booleans = {false, true})
     void anUplinkThatConnectsWhileTheDaemonIsStoppedGetsNoQueries(boolean existsBefore) {
         String plug = "ip link add usb0 type veth peer name phone netns " + home.machine().namespace();
-        a.host().run("sh", "-ec", existsBefore ? plug : "true").orThrow();
+        a.host().run("sh", "-ec", existsBefore ? plug + "; ip address add 192.168.42.9/32 dev usb0" : "true").orThrow();
         useExit();
         await(SOON, this::warnings, () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
         a.meshd("down").orThrow();

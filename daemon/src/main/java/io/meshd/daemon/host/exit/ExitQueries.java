@@ -40,7 +40,7 @@ final class ExitQueries {
     private final WarningSet warnings;
     /** Also the uplinks that are gone, because they may return. */
     private final Set<String> uplinks = new HashSet<>();
-    /** The interfaces that had an address when the uplinks were last determined. */
+    /** The interfaces that had a carrier and an address when the uplinks were last determined. */
     private Set<String> interfaces = Set.of();
     /** The exit node that has answered queries and gets all further ones. Saved for the next start. */
     private @Nullable TunnelKey answering;
@@ -92,7 +92,7 @@ final class ExitQueries {
         List<Link> links = system.routing().links();
         NameServerRoutes servers = NameServerRoutes.read(system, links, wanted.index());
         uplinks.addAll(servers.uplinks());
-        interfaces = links.stream().filter(link -> connected.contains(link.index())).map(Link::name)
+        interfaces = links.stream().filter(link -> link.isRunning() && connected.contains(link.index())).map(Link::name)
                 .filter(Firewall::isPlain).collect(Collectors.toSet());
         RouteView planned = wanted.plan().stream()
                 .filter(view -> view.prefix().isDefaultRoute() && !view.prefix().address().isV6()).findFirst()
