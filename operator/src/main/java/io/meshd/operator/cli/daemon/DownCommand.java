@@ -136,7 +136,8 @@ public final class DownCommand implements Command {
             if (System.nanoTime() - deadlineNanos > 0) {
                 throw CommandException.failed((home.network() == null
                         ? "meshd with pid " + pid.getAsLong()
-                        : "the network " + home.network()) + " has not stopped yet: see its log, and run this command again");
+                        : "the network " + home.network())
+                        + " has not stopped yet: see its log, and run this command again");
             }
             TimeUnit.MILLISECONDS.sleep(LOOK_MS);
             if (!isAsked && home.network() != null) {
