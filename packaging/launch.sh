@@ -140,7 +140,7 @@ make_caches() (
         wait
     fi
     # shellcheck disable=SC2086
-    take_notes "$1/command.aot" -XX:-AOTRecordTraining $command_flags io.meshd.daemon.TrainingRun "$2" commands || true
+    try_twice take_notes "$1/command.aot" -XX:-AOTRecordTraining $command_flags io.meshd.daemon.TrainingRun "$2" commands
     wait
 )
 
@@ -159,8 +159,11 @@ daemon_notes() {
         fi
     done
     within=
-    take_notes "$1" -XX:-AOTRecordTraining -XX:TieredStopAtLevel=1 io.meshd.daemon.TrainingRun "$2" || true
+    try_twice take_notes "$1" -XX:-AOTRecordTraining -XX:TieredStopAtLevel=1 io.meshd.daemon.TrainingRun "$2"
 }
+
+# A training run starts daemons and waits for them, so it can fail on a busy host.
+try_twice() { "$@" || "$@" || true; }
 
 take_notes() {
     notes=$1

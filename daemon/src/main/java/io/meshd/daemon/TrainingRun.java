@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,11 +110,18 @@ public final class TrainingRun {
             // searches one jar after the other.
             int _ = Main.run("--home", home.toString(), "daemon", "status");
         } finally {
-            try (Stream<Path> made = Files.walk(home)) {
-                for (Path path : made.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.deleteIfExists(path);
-                }
+            remove(home);
+        }
+    }
+
+    private static void remove(Path home) {
+        try (Stream<Path> made = Files.walk(home)) {
+            for (Path path : made.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(path);
             }
+        } catch (IOException | UncheckedIOException _) {
+            // On a busy host, a daemon may still be stopping. The record is complete all the same.
+            return;
         }
     }
 

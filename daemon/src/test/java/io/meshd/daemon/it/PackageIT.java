@@ -301,11 +301,12 @@ class PackageIT {
     void upgradeAndRemovalKeepTheKeys() throws IOException {
         String identity = Files.readString(service().tree().file("/var/lib/meshd/identity"));
         long begun = System.nanoTime();
-        service().host().run(Duration.ofMinutes(5), service().tree().enter("dpkg", "-i", "/meshd.deb")).orThrow();
+        String printed = service().host().run(Duration.ofMinutes(5), service().tree().enter("dpkg", "-i", "/meshd.deb"))
+                .orThrow().out();
         assertKept(identity);
         // The package stops creating the caches after three minutes, which happens on a busy machine.
         if (System.nanoTime() - begun < Duration.ofMinutes(3).toNanos()) {
-            assertThat(service().shell("ls /usr/lib/meshd/cache/*/").orThrow().out())
+            assertThat(service().shell("ls /usr/lib/meshd/cache/*/").out()).as(printed)
                     .contains("command.aot", "meshd.aot");
         }
         assertThat(service().run("meshd", "version").orThrow().out()).startsWith("meshd ");
