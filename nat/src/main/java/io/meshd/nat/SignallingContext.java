@@ -43,6 +43,11 @@ public interface SignallingContext {
     /** Returns the endpoints at which this node may be reached, best first: at most 16. */
     List<SignalCandidate> ownCandidates();
 
+    /** Takes the public address of a peer in the same private network for that of this node. Says whether it is news. */
+    default boolean learnNatAddress(InetAddress address) {
+        return false;
+    }
+
     /** Returns how the NAT of this node maps ports. */
     MappingBehaviour mapping();
 

@@ -75,6 +75,12 @@ final class NatBehaviour {
         filtering = found;
     }
 
+    /** There is a NAT, although no observer of the main port has seen it. */
+    void translated() {
+        wasTranslated = true;
+        mapping = mapping == MappingBehaviour.NONE ? MappingBehaviour.UNKNOWN : mapping;
+    }
+
     void voted(int port) {
         votedPort = port;
     }

@@ -7,6 +7,7 @@ import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.time.Deadlines;
 import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -17,8 +18,10 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the endpoints at which this node may be reached, and learns how the NAT in front of it behaves.
@@ -60,6 +63,9 @@ public final class OwnEndpoints {
     private boolean mayHaveMoved;
     /** When the first observation or port mapping may expire; it may have been renewed since. */
     private long nextNanos = Deadlines.NEVER;
+    /** The last address that {@link #natAddress} has recorded, and when. */
+    private @Nullable InetAddress natAddress;
+    private long natAddressNanos;
 
     private record PortMapping(long sinceNanos, long untilNanos) {}
 
@@ -87,6 +93,7 @@ public final class OwnEndpoints {
             }
         }
         nextNanos = firstExpiryNanos();
+        natAddress = null;
         before.removeAll(after);
         former = before;
         formerUntilNanos = nowNanos + DOUBT_NANOS;
@@ -141,6 +148,22 @@ public final class OwnEndpoints {
             nat.conclude(nowNanos, ofFamily(isV6(self)), local.keySet());
         }
         return isNews;
+    }
+
+    /**
+     * Records the public IPv4 address of the NAT, as seen for another socket or another host behind it. This says nothing
+     * about the main port. Returns whether {@link #guessed} has changed.
+     */
+    public boolean natAddress(long nowNanos, InetAddress address) {
+        if (address instanceof Inet6Address || AddressScope.of(address) != AddressScope.GLOBAL
+                || local.keySet().stream().anyMatch(OwnEndpoints::isPublicV4)) {
+            return false;
+        }
+        Optional<InetSocketAddress> before = guessed(nowNanos);
+        natAddress = address;
+        natAddressNanos = nowNanos;
+        nat4.translated();
+        return !guessed(nowNanos).equals(before);
     }
 
     /**
@@ -223,8 +246,26 @@ public final class OwnEndpoints {
 
     /** Whether this is the public IPv4 address of a NAT that this host is behind. */
     public boolean isOfOwnNat(long nowNanos, InetSocketAddress other) {
-        return !isV6(other) && AddressScope.of(other) == AddressScope.GLOBAL && all(nowNanos).stream().anyMatch(
+        return isPublicV4(other) && all(nowNanos).stream().anyMatch(
                 own -> own.kind() != CandidateKind.LOCAL && own.endpoint().getAddress().equals(other.getAddress()));
+    }
+
+    /**
+     * Returns the address of the NAT with the host's own port, if no public IPv4 endpoint is known. Behind a symmetric
+     * NAT, only public hosts see the main port, and all may be down. A port search needs only the address.
+     */
+    public Optional<InetSocketAddress> guessed(long nowNanos) {
+        InetAddress address = natAddress;
+        if (address == null || nowNanos - natAddressNanos > EVIDENCE_NANOS
+                || all(nowNanos).stream().map(OwnEndpoint::endpoint).anyMatch(OwnEndpoints::isPublicV4)) {
+            return Optional.empty();
+        }
+        return local.keySet().stream().filter(own -> !isV6(own)).findFirst()
+                .map(own -> new InetSocketAddress(address, own.getPort()));
+    }
+
+    private static boolean isPublicV4(InetSocketAddress endpoint) {
+        return !isV6(endpoint) && AddressScope.of(endpoint) == AddressScope.GLOBAL;
     }
 
     /** Whether this is an address of the host itself. */

@@ -165,7 +165,8 @@ public final class PortSearch {
     public void handle(long nowNanos, Frame.Signal signal, Outbox out) {
         PublicKey peer = signal.from();
         lastSignals.put(peer, new LastSignal(signal, nowNanos));
-        if (context.isStandbyRelay() && paths.of(peer).isSparing(nowNanos)) {
+        if ((context.isStandbyRelay() && paths.of(peer).isSparing(nowNanos))
+                || isNeededForStandby(nowNanos, paths.of(peer))) {
             want(nowNanos + STANDBY_DELAY_NANOS, peer);
         }
         Search current = search != null && search.peer.equals(peer) ? search : null;
@@ -415,7 +416,7 @@ public final class PortSearch {
     }
 
     /** Whether this is an address that everybody can reach, if no NAT is before it. */
-    static boolean isPublicV4(InetSocketAddress address) {
+    public static boolean isPublicV4(InetSocketAddress address) {
         return address.getAddress() instanceof Inet4Address && AddressScope.of(address) == AddressScope.GLOBAL;
     }
 
@@ -425,18 +426,19 @@ public final class PortSearch {
     }
 
     /**
-     * Whether this node, as a standby relay, needs a direct path to an idle peer. The search must come before the
-     * marked relay fails, because a host behind a hard NAT gets signals only through that relay.
+     * Whether this node, as a standby relay, needs a direct path to a peer that is idle or has no marked relay. The
+     * search should come before the marked relay fails, because a host behind a hard NAT gets signals through that relay.
      */
     private boolean isNeededForStandby(long nowNanos, PeerPaths peerPaths) {
         return context.isStandbyRelay() && context.mapping() == MappingBehaviour.ENDPOINT_INDEPENDENT
-                && isRelayEnough(peerPaths) && peerPaths.isSparing(nowNanos);
+                && !peerPaths.hasDirectPath() && (peerPaths.isSparing(nowNanos) || !isRelayEnough(peerPaths));
     }
 
     /** Whether such a search may begin now. */
     private boolean isForStandby(long nowNanos, PeerPaths peerPaths) {
         return isNeededForStandby(nowNanos, peerPaths) && !peerPaths.mayWait(nowNanos)
-                && PathTimings.since(failedNanos, nowNanos) > STANDBY_PAUSE_NANOS;
+                && (PathTimings.since(failedNanos, nowNanos) > STANDBY_PAUSE_NANOS
+                        || context.isNeededForRelaying(peerPaths.peer()));
     }
 
     /**

@@ -2,6 +2,7 @@ package io.meshd.nat.signalling;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
+import io.meshd.nat.AddressScope;
 import io.meshd.nat.Candidate;
 import io.meshd.nat.CandidateKind;
 import io.meshd.nat.PathTimings;
@@ -94,6 +95,8 @@ public final class Signalling {
     private final Map<PublicKey, TokenBucket> signalLimits = new LinkedHashMap<>();
     private boolean allowed = true;
     private long sequence;
+    /** The last peer that got a signal without a public address of this node, and gets another when that is known. */
+    private @Nullable PublicKey awaitsNatAddress;
 
     /**
      * Starts without signals to anybody.
@@ -218,6 +221,7 @@ public final class Signalling {
         states.remove(peer);
         rounds.remove(peer);
         signalLimits.remove(peer);
+        awaitsNatAddress = peer.equals(awaitsNatAddress) ? null : awaitsNatAddress;
     }
 
     /**
@@ -231,7 +235,9 @@ public final class Signalling {
         } else if (!signal.to().equals(self)) {
             pass(signal, sender, out);
         } else if (isAccepted(nowNanos, signal, sender)) {
-            accept(nowNanos, signal, signaler(signal, sender, via), out);
+            PublicKey signaler = signaler(signal, sender, via);
+            accept(nowNanos, signal, signaler, out);
+            learnNatAddress(nowNanos, signal, signaler, out);
             if (!signal.isAnswer()) {
                 out.send(sender, sign(signal.from(), true, PortSearchMessage.NONE, context.portStep()));
             }
@@ -243,6 +249,33 @@ public final class Signalling {
         } else {
             paths.tally().signalsRefused++;
         }
+    }
+
+    /**
+     * A host that has restarted may reach other sites only through a neighbour on its LAN, so nobody sees its public
+     * address. It then signals the neighbour, whose answer has that address.
+     */
+    private void learnNatAddress(long nowNanos, Frame.Signal signal, @Nullable PublicKey signaler, Outbox out) {
+        InetAddress outside = PortSearch.outside(signal);
+        if (signaler == null) {
+            if (outside != null && isInPrivateNetwork(signal.from()) && context.learnNatAddress(outside)) {
+                ownEndpointsChanged(nowNanos);
+                if (awaitsNatAddress != null) {
+                    sendSearchMessage(awaitsNatAddress, PortSearchMessage.NONE, context.portStep(), out);
+                    awaitsNatAddress = null;
+                }
+            }
+        } else if (outside != null && isInPrivateNetwork(signaler) && context.ownCandidates().stream()
+                .map(SignalCandidate::address).noneMatch(PortSearch::isPublicV4)) {
+            awaitsNatAddress = signal.from();
+            out.send(signaler, sign(signaler, false, PortSearchMessage.NONE, context.portStep()));
+        }
+    }
+
+    private boolean isInPrivateNetwork(PublicKey peer) {
+        PeerPaths peerPaths = paths.find(peer);
+        return peerPaths != null && peerPaths.chosen() instanceof Endpoint.Direct direct
+                && AddressScope.of(direct.address()) == AddressScope.PRIVATE;
     }
 
     private boolean isWithinRate(long nowNanos, PublicKey sender) {

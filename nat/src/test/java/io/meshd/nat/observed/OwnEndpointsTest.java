@@ -60,6 +60,36 @@ class OwnEndpointsTest {
     }
 
     @Test
+    void theAddressOfTheNatGivesAGuessWhileNobodySeesTheMainPortFromOutside() {
+        local(HOME);
+        peer("192.168.1.3", 51_821, HOME);
+        assertThat(mapping()).isEqualTo(MappingBehaviour.NONE);
+        assertThat(own.natAddress(now, HOME.getAddress())).isFalse();
+
+        assertThat(own.natAddress(now, OUTSIDE.getAddress())).isTrue();
+        assertThat(own.natAddress(now, OUTSIDE.getAddress())).isFalse();
+
+        assertThat(mapping()).isEqualTo(MappingBehaviour.UNKNOWN);
+        assertThat(own.guessed(now)).contains(address("192.0.2.1", 51_821));
+        assertThat(own.forRecord(now)).containsExactly(HOME);
+        peer("198.51.100.1", 1, OUTSIDE);
+        assertThat(own.guessed(now)).isEmpty();
+    }
+
+    @Test
+    void aGuessEndsWithTimeAndInAnotherNetwork() {
+        local(HOME);
+        assertThat(own.natAddress(now, OUTSIDE.getAddress())).isTrue();
+        assertThat(own.guessed(now + OwnEndpoints.EVIDENCE_NANOS + 1)).isEmpty();
+
+        local(address("10.0.0.2", 51_821));
+        assertThat(own.guessed(now)).isEmpty();
+
+        local(OUTSIDE);
+        assertThat(own.natAddress(now, address("192.0.2.9", 1).getAddress())).isFalse();
+    }
+
+    @Test
     void withoutNatEverybodySeesAnOwnAddress() {
         InetSocketAddress flat = address("198.18.0.3", 51_821);
         local(flat, HOME6);

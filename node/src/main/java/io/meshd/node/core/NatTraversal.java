@@ -4,7 +4,6 @@ import io.meshd.identity.HostPort;
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
 import io.meshd.nat.Paths;
-import io.meshd.nat.SignallingContext;
 import io.meshd.nat.dht.AddressVote;
 import io.meshd.nat.mapping.MappedPort;
 import io.meshd.nat.signalling.Signalling;
@@ -255,7 +254,7 @@ final class NatTraversal {
         return signalling;
     }
 
-    SignallingContext signallingContext() {
+    NodeSignallingContext signallingContext() {
         return signallingContext;
     }
 

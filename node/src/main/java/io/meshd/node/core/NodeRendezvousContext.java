@@ -109,7 +109,7 @@ record NodeRendezvousContext(OwnRecord own, Neighbours neighbours, Sessions sess
 
     @Override
     public List<SignalCandidate> ownCandidates() {
-        return traversal.signallingContext().ownCandidates();
+        return traversal.signallingContext().knownCandidates();
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.meshd.nat.CandidateKind;
 import io.meshd.nat.SignallingContext;
 import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.observed.OwnEndpoints;
+import io.meshd.nat.search.PortSearch;
 import io.meshd.nat.signalling.Signalling;
 import io.meshd.node.NodePlan;
 import io.meshd.node.peers.Neighbour;
@@ -124,7 +125,23 @@ final class NodeSignallingContext implements SignallingContext {
             }
         }
         List<PublicKey> sorted = found.stream().sorted(Messenger.BEST_FIRST).map(Messenger::peer).toList();
+        if (receiver != null && isStandbyRelay()) {
+            sorted = withSameNatFirst(sorted, receiver);
+        }
         return isCrowd && isUrgent ? withStandbyInSecondRound(sorted) : sorted;
+    }
+
+    /** After a restart without the marked relay, a host behind a hard NAT has sessions only on its LAN. */
+    private List<PublicKey> withSameNatFirst(List<PublicKey> messengers, Neighbour receiver) {
+        if (!(receiver.lastPath instanceof Endpoint.Direct last) || !PortSearch.isPublicV4(last.address())) {
+            return messengers;
+        }
+        Stream<PublicKey> sameNat = messengers.stream().filter(key -> {
+            Neighbour one = neighbours.of(key);
+            return one != null && one.chosen() instanceof Endpoint.Direct direct
+                    && direct.address().getAddress().equals(last.address().getAddress());
+        }).limit(Signalling.MESSENGERS - 1);
+        return Stream.concat(sameNat, messengers.stream()).distinct().toList();
     }
 
     /** Without the marked relay, only a standby relay may reach a host behind a hard NAT. */
@@ -174,8 +191,20 @@ final class NodeSignallingContext implements SignallingContext {
 
     @Override
     public List<SignalCandidate> ownCandidates() {
+        Stream<SignalCandidate> guessed = endpoints.guessed(clock.getAsLong()).stream()
+                .map(endpoint -> new SignalCandidate(SignalCandidate.Kind.REFLEXIVE, endpoint));
+        return Stream.concat(guessed, knownCandidates().stream()).toList();
+    }
+
+    /** Returns {@link #ownCandidates} without the one whose port is guessed. */
+    List<SignalCandidate> knownCandidates() {
         return endpoints.all(clock.getAsLong()).stream().map(NodeSignallingContext::candidate)
                 .filter(SignalCandidate::isSendable).toList();
+    }
+
+    @Override
+    public boolean learnNatAddress(InetAddress address) {
+        return endpoints.natAddress(clock.getAsLong(), address);
     }
 
     private static SignalCandidate candidate(OwnEndpoint own) {

@@ -113,9 +113,13 @@ final class Reachability {
      * is new.
      */
     boolean observed(long nowNanos, PublicKey peer, Endpoint via, @Nullable InetSocketAddress self) {
-        // The mapping of an extra socket says nothing about the main port.
-        boolean isNews = self != null && via instanceof Endpoint.Direct direct && direct.isByOnePort()
-                && endpoints.observed(nowNanos, new Observer.Peer(peer, direct.address()), self);
+        if (self == null || !(via instanceof Endpoint.Direct direct) || direct.isByStream()) {
+            return false;
+        }
+        if (!direct.isByOnePort()) {
+            return endpoints.natAddress(nowNanos, self.getAddress());
+        }
+        boolean isNews = endpoints.observed(nowNanos, new Observer.Peer(peer, direct.address()), self);
         if (isNews) {
             scheduleRecord(nowNanos);
         }

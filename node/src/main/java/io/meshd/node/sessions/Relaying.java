@@ -180,14 +180,16 @@ public final class Relaying {
                 neighbour.isDirect = isDirect;
                 relays.permit(key, settings.allowed() && mayRelay(neighbour));
                 relays.permitFallback(key, isFallback(neighbour));
-                boolean isStandby = neighbour.hasCapability(Capability.STANDBY_RELAY)
-                        && MeshSize.isCrowd(neighbours.all().size());
+                boolean isStandby = isStandby(neighbour);
                 relays.prefer(key, isStandby);
                 neighbour.paths.searchSockets().leadToStandbyRelay(isStandby);
                 neighbour.paths.insistOnDirect(settings.isMarked() || neighbour.grant().relayCapable());
                 int wanted = settings.allowed() ? relaysWanted(nowNanos, neighbour) : 0;
-                relays.wantFallback(nowNanos, key,
-                        wanted == PeerPaths.RELAYS_WANTED_MAX && needsFallback(nowNanos, neighbour));
+                boolean wantsFallback = wanted == PeerPaths.RELAYS_WANTED_MAX && needsFallback(nowNanos, neighbour);
+                relays.wantFallback(nowNanos, key, wantsFallback);
+                if (wantsFallback && !neighbour.tunnel.hasSession(nowNanos)) {
+                    contactStandbyRelays(nowNanos, outbox);
+                }
                 relays.want(nowNanos, key, wanted);
                 neighbour.awaitChange(nowNanos, patienceNanos(nowNanos, neighbour.paths));
             }
@@ -197,6 +199,19 @@ public final class Relaying {
             relays.maintain(nowNanos, outbox);
         }
         publishChanges();
+    }
+
+    private boolean isStandby(Neighbour neighbour) {
+        return neighbour.hasCapability(Capability.STANDBY_RELAY) && MeshSize.isCrowd(neighbours.all().size());
+    }
+
+    /** A standby relay opens a session with each member, but may not know yet that this one has started. */
+    private void contactStandbyRelays(long nowNanos, Outbox outbox) {
+        for (Neighbour one : neighbours.all()) {
+            if (isStandby(one) && isFallback(one) && one.isPresent() && !one.wantsSession()) {
+                sessions.ensureSession(nowNanos, one, outbox);
+            }
+        }
     }
 
     public static boolean isDirect(long nowNanos, Neighbour neighbour) {

@@ -1,0 +1,93 @@
+package io.meshd.node.sim;
+
+import static io.meshd.node.sim.SimulatedNetwork.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.protocol.PathClass;
+import io.meshd.testing.SuccessRate;
+import io.meshd.testing.TestSeeds;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The only public host stays away, so nobody sees the main port of a host behind a symmetric NAT from outside. */
+@Tag("slow")
+@Tag("long")
+@Tag("nightly")
+class MeshLongRelayOutageTest {
+    private static final int HOSTS = 36;
+    /** Members at the two sites with symmetric NATs, and at one with a cone NAT. */
+    private static final int HARD = 3;
+    private static final int OTHER_HARD = 8;
+    private static final int EASY = 20;
+
+    static LongStream seeds() {
+        return TestSeeds.of(1);
+    }
+
+    private static Office withoutRelay(SimulatedNetwork network) {
+        Office office = new Office(network, HOSTS,
+                site -> site == 1 || site == 2 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE).fill();
+        network.run(5 * 60 * SECOND);
+        office.relay.crash();
+        return office;
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aHostThatRestartsIsReachedFromOtherSites(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = withoutRelay(network);
+        network.run(60 * SECOND);
+        SimulatedHost restarted = office.members.get(HARD);
+
+        restarted.replaceNode();
+        network.run(5 * SECOND);
+
+        assertConnect(office, new Office.Pair(office.members.get(EASY), restarted),
+                new Office.Pair(office.members.get(OTHER_HARD), restarted));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aHostThatWasOffReachesOtherSites(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = withoutRelay(network);
+        SimulatedHost laptop = office.members.get(HARD);
+        laptop.crash();
+        network.run(8 * 60 * SECOND);
+
+        laptop.start();
+        network.run(5 * SECOND);
+
+        assertConnect(office, new Office.Pair(laptop, office.members.get(EASY)),
+                new Office.Pair(laptop, office.members.get(OTHER_HARD)));
+    }
+
+    /** Without a public host, a port search makes fewer tries, so about one in five must be repeated. */
+    private static void assertConnect(Office office, Office.Pair... pairs) {
+        List<Long> nanos = office.connectNanos(List.of(pairs), 30 * SECOND);
+        SuccessRate.assertMostly(70, () -> assertThat(nanos).allMatch(one -> one < 15 * SECOND));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aPairStillGetsADirectPathAfterTenMinutes(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = withoutRelay(network);
+        network.run(10 * 60 * SECOND);
+        SimulatedHost hard = office.members.get(HARD);
+        SimulatedHost easy = office.members.get(EASY);
+
+        for (int i = 0; i < 5 * 60; i++) {
+            hard.send(easy);
+            easy.send(hard);
+            network.run(SECOND / 5);
+        }
+
+        SuccessRate.assertMostly(80,
+                () -> assertThat(easy.view(hard).pathClass()).isEqualTo(PathClass.SIGNALING_THEN_DIRECT));
+    }
+}
