@@ -95,6 +95,24 @@ final class OfficeWarningsTest {
         });
     }
 
+    /** {@code join} pings the inviter. */
+    @Test
+    void aSinglePingOfANewcomerThroughTheRelayCausesNoWarning() {
+        Simulation.run("office-newcomer", 1, network -> {
+            Office office = new Office(network, 8, _ -> Office.CONE);
+            SimulatedHost newcomer = office.members.getLast();
+            network.cut(newcomer, office.administrator);
+            office.fill();
+            newcomer.ping(office.administrator);
+
+            for (int i = 0; i < 12; i++) {
+                network.run(10 * SECOND);
+                assertThat(warnings(newcomer)).isEmpty();
+            }
+            assertThat(isRelayed(newcomer, office.administrator)).isTrue();
+        });
+    }
+
     /** {@code join} opens sessions with the members that the newcomer may reach. */
     @Test
     void aSessionThatNoProgramNeedsMayFailWithoutAComplaint() {

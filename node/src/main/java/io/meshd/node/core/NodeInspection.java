@@ -101,10 +101,7 @@ public final class NodeInspection {
     /** Returns for how long a peer has been reached only by relays, although this node looks for a direct path. */
     public long detourNanos(long nowNanos, NeighbourView peer) {
         Neighbour neighbour = neighbours.of(peer.grant().tunnelKey());
-        Long since = peer.relayedSinceNanos();
-        return neighbour == null || neighbour.paths == null || since == null
-                ? 0
-                : Math.min(nowNanos - since, neighbour.effortUnderTrafficNanos(nowNanos));
+        return neighbour == null ? 0 : neighbour.detourNanos(nowNanos);
     }
 
     /** Returns how many connection attempts of a peer the port rules have refused, by port. */

@@ -224,13 +224,15 @@ public final class Neighbour {
     }
 
     /**
-     * Returns how long this node had been searching for a path with full effort when the last packet of a program
-     * passed; 0 if the neighbour is idle. See {@link PeerPaths#fullEffortNanos}.
+     * Returns how long the neighbour had been relayed, despite {@linkplain PeerPaths#fullEffortNanos full effort}, when
+     * the last packet of a program passed; 0 if it is idle or not relayed.
      */
-    public long effortUnderTrafficNanos(long nowNanos) {
-        return paths == null || isIdle(nowNanos)
-                ? 0
-                : Math.max(0, paths.fullEffortNanos(nowNanos) - (nowNanos - trafficNanos));
+    public long detourNanos(long nowNanos) {
+        if (paths == null || isIdle(nowNanos) || paths.relayedSinceNanos() == Deadlines.NEVER) {
+            return 0;
+        }
+        long untilNow = Math.min(nowNanos - paths.relayedSinceNanos(), paths.fullEffortNanos(nowNanos));
+        return Math.max(0, untilNow - (nowNanos - trafficNanos));
     }
 
     /** Returns whether packets have flowed to it for a while and still do. */
