@@ -36,7 +36,7 @@ public final class NetcheckCommand implements Command {
         if (asJson) {
             invocation.json(report);
         } else {
-            invocation.text(text(ControlClient.read(report, NetcheckReport.class), invocation::coloured));
+            invocation.text(text(ControlClient.read(report, NetcheckReport.class), invocation.paint()));
         }
         return ExitStatus.DONE;
     }

@@ -79,7 +79,7 @@ final class ReportText {
         }
         TextTable table = new TextTable().row("PREFIX", "PEER", "PATH", "INSTALLED", "REASON")
                 .leavingOut("PATH", "INSTALLED").wrapping("REASON").below("REASON", "PEER");
-        report.routes()
+        paint.sorted(report.routes(), RoutesReport.Route::peer)
                 .forEach(route -> table.row(route.prefix(), route.peer(),
                         route.pathClass() == PathClass.SIGNALING_THEN_DIRECT && paint.columns() > 0
                                 ? "punched"
