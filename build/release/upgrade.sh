@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# Upgrades 0.2.0 to a release by `apt upgrade`, in an ssh session through the mesh, beside two transfers: as usual, with a
-# broken configuration, and with a session that dies. Then goes back to 0.2.0. Needs a clone with its history.
+# Upgrades an earlier version to a release by `apt upgrade`, in an ssh session through the mesh, beside two transfers: as
+# usual, with a broken configuration, and with a session that dies. Needs a clone with its history.
 # Usage: build/release/upgrade.sh RELEASE [machine]; with "machine", beta is a virtual machine in place of a container.
-# CASES in the environment selects from: usual broken killed. FROM names another commit of version 0.2.0.
+# CASES in the environment selects from: usual broken killed. FROM names the earlier commit; the default is 0.2.0.
 set -euo pipefail
 . "$(dirname "$0")/steps.sh"
 from=${FROM:-3826871c}
-old=$folder/$from/meshd_0.2.0_amd64.deb
+version=$(git show "$from:pom.xml" | sed -n 's|^  <version>\(.*\)</version>|\1|p')
+package=meshd_${version}_amd64.deb
+old=$folder/$from/$package
 is_machine=${2:-}
 # In emulation, the cache would take a quarter of an hour.
 quick=${is_machine:+MESHD_NO_CACHE=1}
@@ -17,7 +19,7 @@ build_old() (
     git archive "$from" | tar -x -C "$work/old" --exclude='*/src/test'
     cd "$work/old"
     maven -Punchecked,run -DskipTests package
-    cp daemon/target/dist/meshd_0.2.0_amd64.deb "$old"
+    cp "daemon/target/dist/$package" "$old"
 )
 
 pid() { on beta "systemctl show -P MainPID meshd"; }
@@ -30,7 +32,7 @@ is_new() {
 runs_new() { on alpha "meshd status --json" | python3 -c 'import json, sys; assert not json.load(sys.stdin)["overview"]["older"]'; }
 
 back_to_old() {
-    step "beta installs 0.2.0" on beta "MESHD_NO_CACHE=1 apt-get install -y --allow-downgrades ./meshd_0.2.0_amd64.deb"
+    step "beta installs $version" on beta "MESHD_NO_CACHE=1 apt-get install -y --allow-downgrades ./$package"
 }
 
 # A numbered line each 50 ms, in both directions. The receivers note when each arrives.
@@ -115,7 +117,7 @@ case_killed() {
     soon "and runs it" 300 runs_new
 }
 
-[[ -e $old ]] || with_progress "building 0.2.0" build_old
+[[ -e $old ]] || with_progress "building $version" build_old
 if [[ -n $is_machine ]]; then
     hosts=alpha
     make_machine_system bookworm amd64
