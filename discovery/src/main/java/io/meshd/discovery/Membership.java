@@ -52,6 +52,10 @@ public final class Membership {
     private static final int LARGE_MESH_SYNCS = 3;
     /** The same for an idle member. */
     private static final int IDLE_SYNCS = 12;
+    /** A node gets this many keys at once when it joins or returns. Gossip soon tells it of a single new member. */
+    private static final int MANY_KEYS = 4;
+    /** The members whose tables it then asks for, of which one may be busy. */
+    private static final int CATCH_UP_SYNCS = 2;
     private static final long INTRODUCE_NANOS_MAX = 16 * SECOND;
     private static final long RENDEZVOUS_FIRST_NANOS_MAX = 5 * SECOND;
 
@@ -259,6 +263,7 @@ public final class Membership {
     public void trust(long nowNanos, SortedSet<PublicKey> trusted, Outbox outbox) {
         begin(nowNanos);
         Set<PublicKey> removed = new HashSet<>();
+        int before = memberTable.all().size();
         for (MemberEntry peer : memberTable.update(trusted)) {
             removed.add(peer.key);
             if (peer.member != null) {
@@ -269,6 +274,11 @@ public final class Membership {
         }
         if (!removed.isEmpty()) {
             history.forget(removed);
+        }
+        if (memberTable.all().size() - before >= MANY_KEYS && !left) {
+            // What this node has heard of these members so far, it has dropped.
+            memberTable.all().stream().filter(peer -> peer.session && peer.isPresent()).limit(CATCH_UP_SYNCS)
+                    .forEach(sync::begin);
         }
         finish(outbox);
     }

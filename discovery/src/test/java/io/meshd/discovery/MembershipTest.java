@@ -326,6 +326,22 @@ class MembershipTest {
         mesh.assertSoon(20 * SECOND, mesh::isWhole);
     }
 
+    /** A newcomer has a session with its inviter before it has the decisions that admit the other members. */
+    @Test
+    void aNodeThatGetsManyKeysLearnsOfTheirMembersAtOnce() {
+        MembershipSimulation mesh = new MembershipSimulation(16, 8, false);
+        Node newcomer = mesh.nodes.getLast();
+        SortedSet<PublicKey> all = newcomer.trusts;
+        newcomer.trusts = new TreeSet<>(List.of(mesh.nodes.getFirst().key));
+        mesh.startAll(10 * MILLI);
+        mesh.run(7 * SECOND);
+
+        newcomer.trust(new TreeSet<>(all));
+
+        mesh.assertSoon(SECOND / 5, () -> newcomer.membership().members().values().stream()
+                .allMatch(member -> member.state() == MemberState.ALIVE));
+    }
+
     @Test
     void partialTrustSuspectsNobody() {
         MembershipSimulation mesh = new MembershipSimulation(15, 8, false);
