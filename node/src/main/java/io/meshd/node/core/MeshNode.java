@@ -51,6 +51,7 @@ import io.meshd.protocol.DatagramKind;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Event;
 import io.meshd.protocol.Frame;
+import io.meshd.protocol.MeshSize;
 import io.meshd.protocol.NodeRecord;
 import io.meshd.protocol.time.Deadlines;
 import io.meshd.tunnel.Peer;
@@ -76,6 +77,8 @@ import org.jspecify.annotations.Nullable;
  * caller's clock, which must include the time that the host sleeps.
  */
 public final class MeshNode {
+    /** In a crowd, a busy node needs seconds after its start to learn which members run. */
+    private static final long FIRST_MEMBERS_NANOS = 10_000_000_000L;
 
     private final NodeEnvironment environment;
     private final NodeOutbox outbox;
@@ -212,6 +215,9 @@ public final class MeshNode {
             performAll();
             started = true;
             discovery.start(now, outbox);
+            if (MeshSize.isCrowd(neighbours.all().size())) {
+                dataPlane.awaitMembers(now + FIRST_MEMBERS_NANOS);
+            }
             if (!own.endpoints().isEmpty()) {
                 announce();
             }

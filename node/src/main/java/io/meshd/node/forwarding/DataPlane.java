@@ -7,6 +7,7 @@ import io.meshd.node.Counters;
 import io.meshd.node.peers.Neighbour;
 import io.meshd.protocol.ip.IcmpPackets;
 import io.meshd.protocol.ip.IpPacket;
+import io.meshd.protocol.time.Deadlines;
 import io.meshd.protocol.time.TokenBucket;
 import io.meshd.tunnel.Tunnel;
 import java.util.Queue;
@@ -44,6 +45,7 @@ public final class DataPlane {
     /** The node thread sleeps, and the next packet must wake it. */
     private volatile boolean watching = true;
     private volatile boolean traffic;
+    private volatile long patientUntilNanos = Deadlines.NEVER;
     /**
      * Neighbours with packets that the node thread has not counted yet. Each is in it once, or twice if two threads add
      * it at the same time.
@@ -55,6 +57,16 @@ public final class DataPlane {
         this.flows = new FlowTable(random);
         this.counters = counters;
         this.repeater = new PacketRepeater(counters);
+    }
+
+    /** Until then, a packet for a peer that is not known to run is dropped without an error, so its sender retries. */
+    public void awaitMembers(long untilNanos) {
+        patientUntilNanos = untilNanos;
+    }
+
+    boolean awaitsMembers(long nowNanos) {
+        long untilNanos = patientUntilNanos;
+        return untilNanos != Deadlines.NEVER && !Deadlines.isDue(untilNanos, nowNanos);
     }
 
     /** Creates the forwarder for one more thread that moves packets. */

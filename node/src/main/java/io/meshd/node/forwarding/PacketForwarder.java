@@ -92,7 +92,9 @@ public final class PacketForwarder {
         if (owner == null || (owner.tunnel.isStock() && owner.tunnel.endpoint() == null)) {
             counters.routeMisses.increment();
             counters.dropped(DropReason.UNKNOWN_ROUTE);
-            byte[] answer = plane.unreachable(nowNanos, buffer, offset, exact);
+            boolean mayAppear = owner == null && plane.awaitsMembers(nowNanos)
+                    && plane.forwarding().owners().destinationOwner(buffer, offset) != null;
+            byte[] answer = mayAppear ? null : plane.unreachable(nowNanos, buffer, offset, exact);
             if (answer != null) {
                 sink.answer(answer);
             }

@@ -249,6 +249,23 @@ class MeshFailureTest {
         });
     }
 
+    @Test
+    void aMemberOfACrowdRefusesNoPacketUntilItHasHadTimeToFindTheOthers() {
+        Simulation.run("unreachable-start", 1, network -> {
+            Office office = new Office(network, 20, _ -> Office.CONE);
+            office.members.forEach(office::admit);
+            office.found();
+            SimulatedHost off = office.members.getLast();
+
+            var _ = office.administrator.send(off);
+            assertThat(office.administrator.icmpErrors()).isZero();
+
+            network.run(10 * SECOND);
+            var _ = office.administrator.send(off);
+            assertThat(office.administrator.icmpErrors()).isOne();
+        });
+    }
+
     /** Covers cuts during which sessions stay alive, during which they expire, and much longer ones. */
     @ParameterizedTest
     @ValueSource(ints = {30, 100, 170, 600})

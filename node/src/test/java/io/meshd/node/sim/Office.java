@@ -80,13 +80,14 @@ final class Office {
 
     /** Admits a host, and starts it with the relay as its seed. */
     void join(SimulatedHost newcomer) {
-        admitted.add(newcomer);
-        followAdmissions();
+        admit(newcomer);
         newcomer.seed(relay);
         newcomer.start();
     }
 
-    private void followAdmissions() {
+    /** Admits a host without starting it. */
+    void admit(SimulatedHost newcomer) {
+        admitted.add(newcomer);
         List<PeerGrant> grants = admitted.stream().map(host -> host.asMember(host == relay)).toList();
         admitted.forEach(host -> host.trustOnly(grants.stream().filter(grant -> !grant.isNode(host.key)).toList()));
     }
