@@ -494,8 +494,11 @@ public final class PathDiagnosis {
         SignallingView call = signalling.view(paths.peer());
         boolean isCalledInVain = isCalledInVain(nowNanos, call) && !peer.hasCapability(Capability.NO_SIGNALS)
                 && (call == null || call.heardNanos() == Deadlines.NEVER);
-        boolean mayDistrust = mayDistrust(nowNanos, peer, paths, state);
-        if (isHere && (isCalledInVain || relayDiagnosis.hasOpen(paths.peer()))) {
+        // Without the marked relays, signals may never have reached the peer.
+        boolean mayBeCutOff = isHere && relayDiagnosis.areMarkedLost(nowNanos, peer)
+                && !relayDiagnosis.hasOpen(paths.peer());
+        boolean mayDistrust = !mayBeCutOff && mayDistrust(nowNanos, peer, paths, state);
+        if (isHere && !mayBeCutOff && (isCalledInVain || relayDiagnosis.hasOpen(paths.peer()))) {
             return mayDistrust
                     ? new Reason(Cause.UNTRUSTED_THERE, "Others reach it, but it does not answer this host. It may not "
                             + "trust this host.", "To change that, " + trustThere(), Distrust.LIKELY)

@@ -36,6 +36,12 @@ final class RelayDiagnosis {
         return relaying.channels(peer).stream().anyMatch(one -> one.isOpen() && neighbours.isPresent(one.relay()));
     }
 
+    /** Returns whether other peers are marked as relays, and none of them is reached. */
+    boolean areMarkedLost(long nowNanos, Neighbour peer) {
+        List<Neighbour> marked = relays(peer).stream().filter(one -> one.grant().relayCapable()).toList();
+        return !marked.isEmpty() && marked.stream().noneMatch(one -> isReached(nowNanos, one));
+    }
+
     /** Returns whether any relay does not trust the peer. */
     boolean isUnknownToSome(PublicKey peer) {
         return relaying.channels(peer).stream().anyMatch(channel -> channel.reason() == RelayReason.UNKNOWN_PEER);
