@@ -46,7 +46,7 @@ public final class WhyReportBuilder {
     private static final long DETOUR_NANOS = 60_000_000_000L;
     /** The causes that NATs and relays explain, and that are no fault of the peer itself. */
     private static final Set<Cause> OF_NATS = Set.of(Cause.NO_ANSWER, Cause.HARD_NAT, Cause.HARD_NATS,
-            Cause.RELAY_REFUSES, Cause.PATH_DIED);
+            Cause.RELAY_REFUSES, Cause.PATH_DIED, Cause.TRYING);
     /** More would hide all other warnings. */
     private static final int WARNINGS_MAX = 5;
     private static final long SECOND_NANOS = 1_000_000_000L;

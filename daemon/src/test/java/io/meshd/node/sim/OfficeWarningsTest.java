@@ -140,6 +140,32 @@ final class OfficeWarningsTest {
         });
     }
 
+    /** Idle members give up their places on the relay when the mesh outgrows them. */
+    @Test
+    void anOfficeThatOutgrowsItsRelayHasNoComplaintsAndServesNewcomers() {
+        Simulation.run("office-growth", 1, network -> {
+            Office office = new Office(network, 36, site -> site == 0 ? Office.CONE : NatBoxBehaviour.SYMMETRIC_RANDOM);
+            office.found();
+            office.members.subList(0, 12).forEach(office::join);
+            network.run(10 * SECOND);
+            SimulatedHost early = office.members.get(11);
+            office.members.subList(0, 11).forEach(early::connect);
+            office.members.subList(12, 31).forEach(office::join);
+            network.run(MINUTE);
+
+            for (SimulatedHost newcomer : office.members.subList(31, 34)) {
+                office.join(newcomer);
+                newcomer.connect(office.administrator);
+                network.await(5 * SECOND, "a session with the inviter",
+                        () -> newcomer.hasSession(office.administrator));
+            }
+            for (int i = 0; i < 12; i++) {
+                network.run(5 * SECOND);
+                assertThat(complaints(early)).isEmpty();
+            }
+        });
+    }
+
     private static void becomesDirect(SimulatedNetwork network, SimulatedHost from, SimulatedHost to,
             BiConsumer<SimulatedHost, SimulatedHost> traffic) {
         network.mend(from, to);

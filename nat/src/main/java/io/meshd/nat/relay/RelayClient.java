@@ -68,6 +68,8 @@ public final class RelayClient {
     private static final long ASK_AGAIN_NANOS = 1_000_000_000L;
     /** Pause after a relay was full. It may have room soon. */
     private static final long QUOTA_PAUSE_NANOS = 10_000_000_000L;
+    /** The same while somebody waits for a session in a crowd. Repeated refusals make the pause longer. */
+    private static final long AWAITED_QUOTA_PAUSE_NANOS = 2_000_000_000L;
     /** Pause after a refusal that only an operator can change. */
     private static final long POLICY_PAUSE_NANOS = 60_000_000_000L;
     /**
@@ -284,7 +286,9 @@ public final class RelayClient {
         clientChannel.reason = frame.reason();
         note(nowNanos, clientChannel, (clientChannel.isOpen() ? "a relay stopped: " : "a relay refuses: ")
                 + words(clientChannel.reason));
-        end(nowNanos, clientChannel, pauseNanos(frame.reason()), out);
+        PeerPaths peerPaths = paths.find(clientChannel.peer);
+        boolean isAwaited = peerPaths != null && peerPaths.isAwaitedInCrowd(nowNanos);
+        end(nowNanos, clientChannel, pauseNanos(frame.reason(), isAwaited), out);
         if (isFallback(clientChannel) && frame.reason() == RelayReason.UNREACHABLE) {
             clientChannel.nextNanos = Deadlines.earlier(clientChannel.nextNanos, nowNanos + FALLBACK_PAUSE_NANOS_MAX);
         }
@@ -309,10 +313,10 @@ public final class RelayClient {
         };
     }
 
-    private static long pauseNanos(RelayReason reason) {
+    private static long pauseNanos(RelayReason reason, boolean isAwaited) {
         return switch (reason) {
             case GONE, UNREACHABLE, WHICH -> 0;
-            case QUOTA -> QUOTA_PAUSE_NANOS;
+            case QUOTA -> isAwaited ? AWAITED_QUOTA_PAUSE_NANOS : QUOTA_PAUSE_NANOS;
             case NOT_SERVING, UNKNOWN_PEER, REFUSED -> POLICY_PAUSE_NANOS;
         };
     }
@@ -386,7 +390,8 @@ public final class RelayClient {
                     || (clientChannel.endpoint.equals(peerPaths.chosen()) && !peerPaths.isDispensable(nowNanos))) {
                 continue;
             }
-            if (isOver) {
+            // In a mesh that has just outgrown the relay, newcomers wait for the places of idle members.
+            if (isOver || peerPaths.isDispensable(nowNanos)) {
                 close(nowNanos, need, clientChannel, out);
             } else {
                 nextNanos = Deadlines.earlier(nextNanos, need.unwantedNanos + LINGER_NANOS);
