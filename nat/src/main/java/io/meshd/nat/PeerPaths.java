@@ -556,6 +556,11 @@ public final class PeerPaths extends DeadlineHeap.Member {
         return (agenda.slowdown > 1 && !monitor.isFlowing(nowNanos)) || backlog.isLong(nowNanos);
     }
 
+    /** Whether the path in use leads to a private or link-local address, as on a LAN. */
+    public boolean isInPrivateNetwork() {
+        return chosen() instanceof Endpoint.Direct direct && AddressScope.of(direct.address()) != AddressScope.GLOBAL;
+    }
+
     /** Returns where packets for the peer go; null without a session. */
     public @Nullable Endpoint chosen() {
         Path chosen = choice.chosen();

@@ -33,6 +33,14 @@ public interface SignallingContext {
     List<PublicKey> messengers(PublicKey to);
 
     /**
+     * Returns those {@link #messengers} that share the public address at which a peer was last reached, if this node is a
+     * standby relay. After a restart without the marked relay, a host behind a hard NAT has sessions only with them.
+     */
+    default List<PublicKey> messengersBehindSameNat(PublicKey to) {
+        return List.of();
+    }
+
+    /**
      * Returns a peer that can take a signal further, and whose key is nearer to the receiver's than this node's; null if
      * there is none. It is not the signal's author.
      */

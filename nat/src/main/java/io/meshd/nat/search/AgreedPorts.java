@@ -112,6 +112,11 @@ public final class AgreedPorts {
         return PORT_FIRST + (int) (sum.getValue() % PORTS);
     }
 
+    /** Returns a random port that no other program is likely to have. */
+    static int anyPort(RandomGenerator random) {
+        return PORT_FIRST + random.nextInt(PORTS);
+    }
+
     /** Begins to try a peer that is wanted and has no direct path, unless this node already does. */
     public void seek(long nowNanos, PublicKey peer) {
         if (attempts.size() < PEERS_MAX && attempts.putIfAbsent(peer, new Attempt()) == null) {

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +77,7 @@ public final class PortSearch {
     private final SearchSocketPool sockets;
     private final RandomGenerator random;
     private final SignalSender sender;
+    private final SearchSource source;
     private final SearchBudget budget = new SearchBudget();
     /** The peers to ask for a search, and when. Contains only peers that {@link Paths} knows. */
     private final Map<PublicKey, Long> wanted = new LinkedHashMap<>();
@@ -104,6 +106,7 @@ public final class PortSearch {
         this.sockets = new SearchSocketPool(localSockets, paths);
         this.random = random;
         this.sender = sender;
+        this.source = new SearchSource(paths, context, random);
     }
 
     /** Returns the extra sockets of this node, each with a number of its own. */
@@ -120,6 +123,12 @@ public final class PortSearch {
 
     boolean isRunning() {
         return search != null;
+    }
+
+    /** Returns the endpoint from which a search for this peer sends, if it is not the main port. Signals name it first. */
+    public Optional<SignalCandidate> source(PublicKey peer) {
+        return Optional.ofNullable(search).filter(current -> current.peer.equals(peer)).map(Search::source)
+                .map(endpoint -> new SignalCandidate(SignalCandidate.Kind.REFLEXIVE, endpoint));
     }
 
     public void allow(long nowNanos, boolean maySearch, Outbox out) {
@@ -170,6 +179,10 @@ public final class PortSearch {
             want(nowNanos + STANDBY_DELAY_NANOS, peer);
         }
         Search current = search != null && search.peer.equals(peer) ? search : null;
+        if (current != null && (signal.search().step() == PortSearchMessage.Step.ASK
+                || signal.search().step() == PortSearchMessage.Step.READY)) {
+            current.handleEndpoint(stableEndpoint(signal));
+        }
         if (signal.search().step() == PortSearchMessage.Step.ASK) {
             handleAsk(nowNanos, peer, current, out);
         } else if (current != null) {
@@ -206,6 +219,7 @@ public final class PortSearch {
             sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.BUSY), 0, out);
             return;
         }
+        source.choose(planned);
         begin(planned);
         sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.READY), 0, out);
         agree(nowNanos, planned, out);
@@ -375,7 +389,8 @@ public final class PortSearch {
         }
         SearchRole role = SearchRole.of(context.mapping(), last.signal.mapping());
         if (role == null && (first != Search.Phase.ASKING || peerPaths.isFlowing(nowNanos)
-                || peerPaths.isAwaitedInCrowd(nowNanos) || isForStandby(nowNanos, peerPaths))) {
+                || peerPaths.isAwaitedInCrowd(nowNanos) || isForStandby(nowNanos, peerPaths)
+                || needsSecondPath(nowNanos, peerPaths))) {
             role = SearchRole.guess(context.mapping(), last.signal.mapping());
         }
         InetSocketAddress stableEndpoint = role == SearchRole.HARD ? stableEndpoint(last.signal) : null;
@@ -434,6 +449,17 @@ public final class PortSearch {
                 && !peerPaths.hasDirectPath() && (peerPaths.isSparing(nowNanos) || !isRelayEnough(peerPaths));
     }
 
+    /**
+     * Whether this node, in a mesh too small for a standby relay, reaches other sites only through marked relays. One
+     * direct path to an ordinary member lets it exchange signals when those fail.
+     */
+    private boolean needsSecondPath(long nowNanos, PeerPaths peerPaths) {
+        return context.mapping() == MappingBehaviour.UNKNOWN && !peerPaths.isSparing(nowNanos) && !budget.isLow()
+                && context.messengers(peerPaths.peer()).stream().filter(context::isFallbackRelay)
+                        .noneMatch(member -> paths.of(member).chosen() instanceof Endpoint.Direct direct
+                                && AddressScope.of(direct.address()) == AddressScope.GLOBAL);
+    }
+
     /** Whether such a search may begin now. */
     private boolean isForStandby(long nowNanos, PeerPaths peerPaths) {
         return isNeededForStandby(nowNanos, peerPaths) && !peerPaths.mayWait(nowNanos)
@@ -484,6 +510,7 @@ public final class PortSearch {
 
     private void begin(Search planned) {
         search = planned;
+        sockets.keepForAllMembers(context.isStandbyRelay());
         planned.hasSucceededBefore = budget.wasFound(planned.peer, planned.outside);
         PeerPaths peerPaths = paths.find(planned.peer);
         needsDirectPath = peerPaths != null && !isRelayEnough(peerPaths);
@@ -558,8 +585,13 @@ public final class PortSearch {
         current.isUrgent = peerPaths.pathClass() != PathClass.RELAY;
         switch (current.tick(nowNanos, out)) {
             case RUNNING -> {}
-            case NOT_FOUND ->
+            case NOT_FOUND -> {
                 end(nowNanos, current, "nothing found", out);
+                if (source.failed(current)) {
+                    failedNanos = Deadlines.NEVER;
+                    retryAfterPause(nowNanos, current.peer);
+                }
+            }
             case NO_ORDER ->
                 stop(nowNanos, current, "this host's NAT uses ports in no order, so it cannot succeed", out);
             case NO_ANSWER -> {
@@ -584,10 +616,23 @@ public final class PortSearch {
     private boolean retryIfCutShort(long nowNanos, Search current) {
         boolean isShort = current.isCounted && current.flows() < Search.FLOWS_A_SECOND;
         if (isShort) {
-            budget.allowRetry(nowNanos, current.peer);
-            wanted.put(current.peer, nowNanos + SearchBudget.PAUSE_NANOS);
+            retryAfterPause(nowNanos, current.peer);
         }
         return isShort;
+    }
+
+    private void retryAfterPause(long nowNanos, PublicKey peer) {
+        budget.allowRetry(nowNanos, peer);
+        wanted.put(peer, nowNanos + SearchBudget.PAUSE_NANOS);
+    }
+
+    /**
+     * Whether a search for an idle member of a crowd might close the socket to another member. That one would then ask
+     * for the next search, without end. Only the hard side knows whether it has room.
+     */
+    private boolean isNeedless(long nowNanos, Search planned) {
+        return paths.of(planned.peer).isSparing(nowNanos) && !context.isStandbyRelay()
+                && !context.isNeededForRelaying(planned.peer) && (planned.role == SearchRole.EASY || sockets.isFull());
     }
 
     private void startNext(long nowNanos) {
@@ -601,7 +646,8 @@ public final class PortSearch {
                     : null;
             if (planned != null && !hasRoom(nowNanos, planned)) {
                 wantAfterPause(nowNanos, peer);
-            } else if (planned != null) {
+            } else if (planned != null && !isNeedless(nowNanos, planned)) {
+                source.choose(planned);
                 begin(planned);
                 return;
             }

@@ -88,7 +88,7 @@ final class Search {
     final SearchRole role;
     /** The address of the peer's NAT, which gets the load of the search. */
     final InetAddress outside;
-    private final @Nullable InetSocketAddress stableEndpoint;
+    private @Nullable InetSocketAddress stableEndpoint;
     private final boolean leads;
     /** Whether new flows began, so that the search counts in the budget. {@link PortSearch} sets it. */
     boolean isCounted;
@@ -103,6 +103,9 @@ final class Search {
     private final SignalSender sender;
     private final PortTries tries = new PortTries();
     private @Nullable HolePunchSockets holes;
+    /** The socket from which the easy side tries ports, and its outside endpoint if it is not the main port. */
+    private int sourceSocket = Endpoint.ONE_PORT;
+    private @Nullable InetSocketAddress source;
     private @Nullable PortMeasurement measurement;
     /** The {@code AIM} message with this node's last port; null until its NAT is known to assign ports in order. */
     private @Nullable PortSearchMessage ownAim;
@@ -190,7 +193,26 @@ final class Search {
         nextNanos = nowNanos;
     }
 
+    /** Makes the easy side send from a new socket, for which the NAT is expected to use this outside endpoint. */
+    void sendFrom(InetSocketAddress outsideEndpoint) {
+        source = outsideEndpoint;
+        sourceSocket = sockets.open(peer, outsideEndpoint.getPort());
+    }
+
+    /** Returns the argument of {@link #sendFrom}; null if the search uses the main port. */
+    @Nullable
+    InetSocketAddress source() {
+        return source;
+    }
+
     // Messages of the peer.
+
+    /** Takes the endpoint that the easy side names when it asks or agrees, unless ports are already open. */
+    void handleEndpoint(@Nullable InetSocketAddress named) {
+        if (role == SearchRole.HARD && holes == null && named != null && named.getAddress().equals(outside)) {
+            stableEndpoint = named;
+        }
+    }
 
     /** Must be called when both sides have agreed. Returns whether this node begins. */
     boolean handleAgreement(long nowNanos, Outbox out) {
@@ -392,7 +414,7 @@ final class Search {
             if (port == 0) {
                 return;
             }
-            Endpoint.Direct to = new Endpoint.Direct(new InetSocketAddress(outside, port));
+            Endpoint.Direct to = new Endpoint.Direct(new InetSocketAddress(outside, port), sourceSocket);
             flows++;
             sockets.probe(nowNanos, peer, to, random, out);
         }
@@ -412,6 +434,7 @@ final class Search {
             routerLoad.end();
         }
         closeMeasurement();
-        sockets.closeUnused(nowNanos, peer, holes == null ? List.of() : holes.open(), out);
+        List<Integer> opened = holes != null ? holes.open() : source != null ? List.of(sourceSocket) : List.of();
+        sockets.closeUnused(nowNanos, peer, opened, out);
     }
 }

@@ -22,6 +22,8 @@ import java.util.random.RandomGenerator;
 public final class SearchSocketPool {
     /** The most sockets that stay open after their searches. Further peers behind such NATs are reached by relays. */
     static final int KEPT_MAX = 8;
+    /** Replaces {@link #KEPT_MAX} for a standby relay, which needs a path to each member. */
+    private static final int STANDBY_KEPT_MAX = 64;
     /** After this time without use, the NAT has forgotten the path, so its socket is closed. */
     static final long SILENT_NANOS = 120_000_000_000L;
     /**
@@ -39,6 +41,7 @@ public final class SearchSocketPool {
      * pairs.
      */
     private final Set<Integer> agreed = new HashSet<>();
+    private int keptMax = KEPT_MAX;
     private int lastNumber;
     private long unwatchedFlows;
     private long nextCheckNanos = Deadlines.NEVER;
@@ -59,6 +62,15 @@ public final class SearchSocketPool {
     SearchSocketPool(LocalSockets sockets, Paths paths) {
         this.sockets = sockets;
         this.paths = paths;
+    }
+
+    void keepForAllMembers(boolean isStandbyRelay) {
+        keptMax = isStandbyRelay ? STANDBY_KEPT_MAX : KEPT_MAX;
+    }
+
+    /** Whether another socket can be kept only in place of a present one. */
+    boolean isFull() {
+        return kept.size() >= keptMax;
     }
 
     /** Opens a socket that belongs to no peer. Packets that arrive there create no path until it is assigned to one. */
@@ -127,7 +139,7 @@ public final class SearchSocketPool {
         }
         // The sort is stable, so among sockets of equal rank the oldest is closed.
         kept.keySet().stream().sorted(Comparator.comparingInt(socket -> usageRank(nowNanos, socket)))
-                .limit(Math.max(0, kept.size() - KEPT_MAX)).toList().forEach(socket -> drop(nowNanos, socket, out));
+                .limit(Math.max(0, kept.size() - keptMax)).toList().forEach(socket -> drop(nowNanos, socket, out));
         nextCheckNanos = kept.isEmpty() ? Deadlines.NEVER : nowNanos + CHECK_NANOS;
     }
 

@@ -2,7 +2,6 @@ package io.meshd.nat.signalling;
 
 import io.meshd.identity.Identity;
 import io.meshd.identity.PublicKey;
-import io.meshd.nat.AddressScope;
 import io.meshd.nat.Candidate;
 import io.meshd.nat.CandidateKind;
 import io.meshd.nat.PathTimings;
@@ -31,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -258,24 +258,22 @@ public final class Signalling {
     private void learnNatAddress(long nowNanos, Frame.Signal signal, @Nullable PublicKey signaler, Outbox out) {
         InetAddress outside = PortSearch.outside(signal);
         if (signaler == null) {
-            if (outside != null && isInPrivateNetwork(signal.from()) && context.learnNatAddress(outside)) {
+            if (outside != null && isInPrivateNetwork(paths.find(signal.from())) && context.learnNatAddress(outside)) {
                 ownEndpointsChanged(nowNanos);
                 if (awaitsNatAddress != null) {
                     sendSearchMessage(awaitsNatAddress, PortSearchMessage.NONE, context.portStep(), out);
                     awaitsNatAddress = null;
                 }
             }
-        } else if (outside != null && isInPrivateNetwork(signaler) && context.ownCandidates().stream()
+        } else if (outside != null && isInPrivateNetwork(paths.find(signaler)) && context.ownCandidates().stream()
                 .map(SignalCandidate::address).noneMatch(PortSearch::isPublicV4)) {
             awaitsNatAddress = signal.from();
             out.send(signaler, sign(signaler, false, PortSearchMessage.NONE, context.portStep()));
         }
     }
 
-    private boolean isInPrivateNetwork(PublicKey peer) {
-        PeerPaths peerPaths = paths.find(peer);
-        return peerPaths != null && peerPaths.chosen() instanceof Endpoint.Direct direct
-                && AddressScope.of(direct.address()) == AddressScope.PRIVATE;
+    private static boolean isInPrivateNetwork(@Nullable PeerPaths peerPaths) {
+        return peerPaths != null && peerPaths.isInPrivateNetwork();
     }
 
     private boolean isWithinRate(long nowNanos, PublicKey sender) {
@@ -376,10 +374,11 @@ public final class Signalling {
     }
 
     private Frame.Signal sign(PublicKey to, boolean isAnswer, PortSearchMessage message, int portStep) {
-        List<SignalCandidate> candidates = context.ownCandidates();
+        List<SignalCandidate> candidates = Stream.concat(search.source(to).stream(), context.ownCandidates().stream())
+                .limit(Frame.Signal.CANDIDATES_MAX).toList();
         paths.tally().signalsSent++;
         return SignalStatement.sign(identity, to, epoch, sequence++, isAnswer, context.mapping(),
-                portStep, message, candidates.subList(0, Math.min(candidates.size(), Frame.Signal.CANDIDATES_MAX)));
+                portStep, message, candidates);
     }
 
     /** Sends a message of a port search. It travels like any signal but asks for no answer. */
@@ -495,11 +494,17 @@ public final class Signalling {
             return;
         }
         Frame.Signal signal = request(nowNanos, peer, state, out);
-        for (int i = 0; i < Math.min(MESSENGERS, messengers.size()); i++) {
-            PublicKey messenger = messengers.get((round * MESSENGERS + i) % messengers.size());
+        for (PublicKey messenger : Stream.concat(inTurn(context.messengersBehindSameNat(peer), round, 1),
+                inTurn(messengers, round, MESSENGERS)).distinct().toList()) {
             peerPaths.note(nowNanos, CALLED, "round " + (round + 1), messenger);
             peerPaths.signaled(nowNanos, messenger);
             out.send(messenger, signal);
         }
+    }
+
+    /** Returns the {@code count} messengers whose turn it is in this round. */
+    private static Stream<PublicKey> inTurn(List<PublicKey> messengers, int round, int count) {
+        return IntStream.range(0, Math.min(count, messengers.size()))
+                .mapToObj(i -> messengers.get((round * count + i) % messengers.size()));
     }
 }

@@ -21,6 +21,7 @@ import io.meshd.protocol.PathClass;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.time.Deadlines;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -125,23 +126,22 @@ final class NodeSignallingContext implements SignallingContext {
             }
         }
         List<PublicKey> sorted = found.stream().sorted(Messenger.BEST_FIRST).map(Messenger::peer).toList();
-        if (receiver != null && isStandbyRelay()) {
-            sorted = withSameNatFirst(sorted, receiver);
-        }
         return isCrowd && isUrgent ? withStandbyInSecondRound(sorted) : sorted;
     }
 
-    /** After a restart without the marked relay, a host behind a hard NAT has sessions only on its LAN. */
-    private List<PublicKey> withSameNatFirst(List<PublicKey> messengers, Neighbour receiver) {
-        if (!(receiver.lastPath instanceof Endpoint.Direct last) || !PortSearch.isPublicV4(last.address())) {
-            return messengers;
+    @Override
+    public List<PublicKey> messengersBehindSameNat(PublicKey to) {
+        Neighbour receiver = neighbours.of(to);
+        if (receiver == null || receiver.paths == null || !isStandbyRelay()) {
+            return List.of();
         }
-        Stream<PublicKey> sameNat = messengers.stream().filter(key -> {
+        List<InetAddress> outside = receiver.paths.lastGood().stream().map(Endpoint.Direct::address)
+                .filter(PortSearch::isPublicV4).map(InetSocketAddress::getAddress).toList();
+        return messengers(to).stream().filter(key -> {
             Neighbour one = neighbours.of(key);
             return one != null && one.chosen() instanceof Endpoint.Direct direct
-                    && direct.address().getAddress().equals(last.address().getAddress());
-        }).limit(Signalling.MESSENGERS - 1);
-        return Stream.concat(sameNat, messengers.stream()).distinct().toList();
+                    && outside.contains(direct.address().getAddress());
+        }).toList();
     }
 
     /** Without the marked relay, only a standby relay may reach a host behind a hard NAT. */
@@ -267,6 +267,7 @@ final class NodeSignallingContext implements SignallingContext {
                 ? neighbour.hasCapability(Capability.RELAY)
                 : neighbour.grant().isFallbackRelay() && neighbour.hasCapability(Capability.FALLBACK_RELAY);
         return isAskedFor || (couldRelay && neighbours.all().stream().anyMatch(other -> other.paths != null
-                && other.paths.pathClass() == PathClass.NONE && other.isPresent() && other.isOutOfReach(now)));
+                && other.paths.pathClass() == PathClass.NONE && !other.paths.isSparing(now) && other.isPresent()
+                && other.isOutOfReach(now)));
     }
 }

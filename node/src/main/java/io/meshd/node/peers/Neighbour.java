@@ -218,6 +218,11 @@ public final class Neighbour {
         return trafficNanos == Deadlines.NEVER || nowNanos - trafficNanos > IDLE_NANOS;
     }
 
+    /** Returns whether a packet or a command waits for a session with it. */
+    public boolean isAwaited() {
+        return isUrgent;
+    }
+
     /** Returns whether programs of this host exchange packets with it, or a command waits for it. */
     public boolean isNeededByHost(long nowNanos) {
         return isUrgent || !isIdle(nowNanos);

@@ -187,7 +187,7 @@ public final class Relaying {
                 int wanted = settings.allowed() ? relaysWanted(nowNanos, neighbour) : 0;
                 boolean wantsFallback = wanted == PeerPaths.RELAYS_WANTED_MAX && needsFallback(nowNanos, neighbour);
                 relays.wantFallback(nowNanos, key, wantsFallback);
-                if (wantsFallback && !neighbour.tunnel.hasSession(nowNanos)) {
+                if (wantsFallback && !isStandby && !neighbour.tunnel.hasSession(nowNanos)) {
                     contactStandbyRelays(nowNanos, outbox);
                 }
                 relays.want(nowNanos, key, wanted);
@@ -208,7 +208,9 @@ public final class Relaying {
     /** A standby relay opens a session with each member, but may not know yet that this one has started. */
     private void contactStandbyRelays(long nowNanos, Outbox outbox) {
         for (Neighbour one : neighbours.all()) {
-            if (isStandby(one) && isFallback(one) && one.isPresent() && !one.wantsSession()) {
+            if (isStandby(one) && isFallback(one) && one.isPresent() && !one.tunnel.hasSession(nowNanos)
+                    && !one.isAwaited()) {
+                one.wantSession(nowNanos, true);
                 sessions.ensureSession(nowNanos, one, outbox);
             }
         }

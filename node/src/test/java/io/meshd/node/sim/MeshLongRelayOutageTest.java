@@ -66,6 +66,29 @@ class MeshLongRelayOutageTest {
                 new Office.Pair(laptop, office.members.get(OTHER_HARD)));
     }
 
+    /** Such a mesh has no standby relay. The public host is often its only administrator. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void idleHostsOfASmallMeshOutliveTheRelayAndRestartInTurn(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = new Office(network, 15, site -> site == 1 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE)
+                .fill();
+        network.run(5 * 60 * SECOND);
+        List<SimulatedHost> site = office.members.subList(HARD, HARD + 4);
+        SimulatedHost easy = office.members.getLast();
+
+        office.relay.crash();
+        office.administrator.crash();
+        assertConnect(office, new Office.Pair(easy, site.getFirst()));
+
+        for (SimulatedHost host : site) {
+            network.run(2 * 60 * SECOND);
+            host.replaceNode();
+        }
+        network.run(60 * SECOND);
+        assertConnect(office, new Office.Pair(easy, site.getFirst()), new Office.Pair(site.getLast(), easy));
+    }
+
     /** Without a public host, a port search makes fewer tries, so about one in five must be repeated. */
     private static void assertConnect(Office office, Office.Pair... pairs) {
         List<Long> nanos = office.connectNanos(List.of(pairs), 30 * SECOND);

@@ -82,6 +82,48 @@ class MeshSingleRelayTest {
         });
     }
 
+    /** Linux does that after two hosts behind it have sent from the same port to the same address. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void theStandbyRelayFindsAllMembersThoughItsRouterMovesNewFlows(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = new Office(network, 28, site -> site >= 4 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE);
+        office.found();
+        office.members.subList(0, 15).forEach(office::join);
+        network.run(60 * SECOND);
+        Objects.requireNonNull(office.administrator.segment().gateway).movePorts();
+        List<SimulatedHost> hard = office.members.subList(15, 26);
+
+        hard.forEach(office::join);
+
+        network.await(5 * 60 * SECOND, "direct paths", () -> hard.stream()
+                .allMatch(host -> office.administrator.view(host).pathClass() == PathClass.SIGNALING_THEN_DIRECT));
+        network.run(5 * 60 * SECOND);
+        office.relay.crash();
+        assertThat(office.connectNanos(hard.stream().map(host -> new Office.Pair(office.members.get(8), host)).toList(),
+                30 * SECOND)).allMatch(nanos -> nanos < 10 * SECOND);
+    }
+
+    /** Each of them could find every member behind a cone NAT by a search, but keeps only eight sockets. */
+    @Test
+    void idleMembersThatKnowTheirSymmetricNatDoNotSearchWithoutEnd() {
+        SimulatedNetwork network = new SimulatedNetwork(TestSeeds.varied(1));
+        Office office = new Office(network, 36, site -> site % 3 == 2 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE);
+        office.members.getFirst().roam(network.internet());
+        office.fill();
+        network.run(5 * 60 * SECOND);
+        long before = searches(office);
+
+        network.run(5 * 60 * SECOND);
+
+        assertThat(before).isLessThan(50);
+        assertThat(searches(office) - before).isLessThan(5);
+    }
+
+    private static long searches(Office office) {
+        return office.members.stream().mapToLong(host -> host.node().inspection().pathCounters().searches()).sum();
+    }
+
     /** A host keeps only eight of the sockets that its port searches have found. */
     @ParameterizedTest
     @MethodSource("seeds")
