@@ -460,11 +460,10 @@ public final class PortSearch {
                                 && AddressScope.of(direct.address()) == AddressScope.GLOBAL);
     }
 
-    /** Whether such a search may begin now. */
+    /** Whether a search for the standby relay may begin now. It never waits if a third host needs the path. */
     private boolean isForStandby(long nowNanos, PeerPaths peerPaths) {
-        return isNeededForStandby(nowNanos, peerPaths) && !peerPaths.mayWait(nowNanos)
-                && (PathTimings.since(failedNanos, nowNanos) > STANDBY_PAUSE_NANOS
-                        || context.isNeededForRelaying(peerPaths.peer()));
+        return isNeededForStandby(nowNanos, peerPaths) && (context.isNeededForRelaying(peerPaths.peer())
+                || (!peerPaths.mayWait(nowNanos) && PathTimings.since(failedNanos, nowNanos) > STANDBY_PAUSE_NANOS));
     }
 
     /**

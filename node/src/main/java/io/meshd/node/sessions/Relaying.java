@@ -111,6 +111,10 @@ public final class Relaying {
                 outbox);
         if (far != null && !isStranger && !isDirect && own.settings().relay().serves()) {
             far.refusedChannelNanos = nowNanos;
+            if (request.isFallback() && (own.settings().capabilities() & Capability.STANDBY_RELAY) != 0) {
+                // A packet of the requester waits, and no other member is likely to reach the far end.
+                sessions.hurry(nowNanos, request.peer());
+            }
             sessions.ensureSession(nowNanos, far, outbox);
         }
     }
