@@ -71,6 +71,9 @@ public final class PortSearch {
      */
     private static final long STANDBY_PAUSE_NANOS = 90 * SECONDS;
 
+    /** A node looks for a {@linkplain #needsSecondPath second path} only while it has made fewer searches in the hour. */
+    private static final int SECOND_PATH_SEARCHES_MAX = 2;
+
     private final PublicKey self;
     private final Paths paths;
     private final SignallingContext context;
@@ -454,7 +457,8 @@ public final class PortSearch {
      * direct path to an ordinary member lets it exchange signals when those fail.
      */
     private boolean needsSecondPath(long nowNanos, PeerPaths peerPaths) {
-        return context.mapping() == MappingBehaviour.UNKNOWN && !peerPaths.isSparing(nowNanos) && !budget.isLow()
+        return context.mapping() == MappingBehaviour.UNKNOWN && !peerPaths.isSparing(nowNanos)
+                && budget.count(nowNanos) < SECOND_PATH_SEARCHES_MAX
                 && context.messengers(peerPaths.peer()).stream().filter(context::isFallbackRelay)
                         .noneMatch(member -> paths.of(member).chosen() instanceof Endpoint.Direct direct
                                 && AddressScope.of(direct.address()) == AddressScope.GLOBAL);

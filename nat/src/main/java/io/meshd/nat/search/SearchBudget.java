@@ -83,11 +83,15 @@ final class SearchBudget {
                 && spent.stream().noneMatch(past -> past.peer.equals(peer) && nowNanos - past.atNanos < PAUSE_NANOS));
     }
 
-    /** Whether one of the hourly limits is reached. */
-    boolean isExhausted(long nowNanos, PublicKey peer, Set<InetAddress> network, InetAddress target) {
+    private void expire(long nowNanos) {
         while (!spent.isEmpty() && nowNanos - spent.getFirst().atNanos >= PERIOD_NANOS) {
             spent.removeFirst();
         }
+    }
+
+    /** Whether one of the hourly limits is reached. */
+    boolean isExhausted(long nowNanos, PublicKey peer, Set<InetAddress> network, InetAddress target) {
+        expire(nowNanos);
         List<Spent> fromNetwork = spent.stream().filter(past -> past.network.equals(network)).toList();
         List<Spent> toTarget = fromNetwork.stream().filter(past -> target.equals(past.target)).toList();
         found.values().removeIf(one -> nowNanos - one.atNanos >= FOUND_NANOS);
@@ -130,6 +134,12 @@ final class SearchBudget {
     boolean wasFound(PublicKey peer, InetAddress target) {
         Found last = found.get(peer);
         return last != null && last.address.equals(target);
+    }
+
+    /** How many searches count now. */
+    int count(long nowNanos) {
+        expire(nowNanos);
+        return spent.size();
     }
 
     /** How many searches for a peer count now. */

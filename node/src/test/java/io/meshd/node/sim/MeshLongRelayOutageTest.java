@@ -89,10 +89,10 @@ class MeshLongRelayOutageTest {
         assertConnect(office, new Office.Pair(easy, site.getFirst()), new Office.Pair(site.getLast(), easy));
     }
 
-    /** Without a public host, a port search makes fewer tries, so about one in five must be repeated. */
+    /** Without a public host, a port search makes fewer tries, so about one in five is repeated after 30 s. */
     private static void assertConnect(Office office, Office.Pair... pairs) {
-        List<Long> nanos = office.connectNanos(List.of(pairs), 30 * SECOND);
-        SuccessRate.assertMostly(70, () -> assertThat(nanos).allMatch(one -> one < 15 * SECOND));
+        List<Long> nanos = office.connectNanos(List.of(pairs), 70 * SECOND);
+        SuccessRate.assertMostly(90, () -> assertThat(nanos).allMatch(one -> one < 70 * SECOND));
     }
 
     @ParameterizedTest
