@@ -51,6 +51,11 @@ public interface SignallingContext {
     /** Returns the endpoints at which this node may be reached, best first: at most 16. */
     List<SignalCandidate> ownCandidates();
 
+    /** Whether nodes of the DHT tell this node its public address. They notice a new one sooner than a neighbour. */
+    default boolean usesDht() {
+        return false;
+    }
+
     /** Takes the public address of a peer in the same private network for that of this node. Says whether it is news. */
     default boolean learnNatAddress(InetAddress address) {
         return false;

@@ -237,7 +237,9 @@ public final class Signalling {
         } else if (isAccepted(nowNanos, signal, sender)) {
             PublicKey signaler = signaler(signal, sender, via);
             accept(nowNanos, signal, signaler, out);
-            learnNatAddress(nowNanos, signal, signaler, out);
+            if (!context.usesDht()) {
+                learnNatAddress(nowNanos, signal, signaler, out);
+            }
             if (!signal.isAnswer()) {
                 out.send(sender, sign(signal.from(), true, PortSearchMessage.NONE, context.portStep()));
             }

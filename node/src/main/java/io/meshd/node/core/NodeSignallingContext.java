@@ -59,6 +59,7 @@ final class NodeSignallingContext implements SignallingContext {
     private final OwnEndpoints endpoints;
     private final LongSupplier clock;
     private boolean offersStandby;
+    private boolean usesDht;
 
     /**
      * A peer that can pass on a signal. The time of its silence is a copy, because reader threads change the original,
@@ -247,6 +248,12 @@ final class NodeSignallingContext implements SignallingContext {
 
     void follow(NodePlan plan) {
         offersStandby = (plan.settings().capabilities() & Capability.STANDBY_RELAY) != 0;
+        usesDht = plan.dht() != null;
+    }
+
+    @Override
+    public boolean usesDht() {
+        return usesDht;
     }
 
     @Override
