@@ -195,7 +195,7 @@ public final class AgreedPorts {
     /** Opens the NAT and sends the probes of one try. Returns the time until the next step. */
     private long tryAgain(long nowNanos, PublicKey peer, Attempt attempt, PeerPaths peerPaths, Outbox out) {
         List<InetSocketAddress> known = peerPaths.unansweredAddresses(SourcePorts.ADDRESSES_MAX).stream()
-                .filter(PortSearch::isPublicV4)
+                .filter(PublicAddresses::isPublicV4)
                 .toList();
         List<InetAddress> addresses = known.stream().map(InetSocketAddress::getAddress).distinct().toList();
         if (addresses.isEmpty() || context.mapping().isDependent() || hasPublicAddress()) {
@@ -241,6 +241,6 @@ public final class AgreedPorts {
     /** Whether no NAT is between this host and the internet. Then the peer reaches it at its usual port. */
     private boolean hasPublicAddress() {
         return context.ownCandidates().stream().anyMatch(
-                own -> own.kind() == SignalCandidate.Kind.LOCAL && PortSearch.isPublicV4(own.address()));
+                own -> own.kind() == SignalCandidate.Kind.LOCAL && PublicAddresses.isPublicV4(own.address()));
     }
 }

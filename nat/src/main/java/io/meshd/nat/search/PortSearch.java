@@ -1,33 +1,23 @@
 package io.meshd.nat.search;
 
 import io.meshd.identity.PublicKey;
-import io.meshd.nat.AddressScope;
-import io.meshd.nat.PathState;
-import io.meshd.nat.PathTimings;
-import io.meshd.nat.PathView;
 import io.meshd.nat.Paths;
 import io.meshd.nat.PeerPaths;
 import io.meshd.nat.SignallingContext;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
-import io.meshd.protocol.MappingBehaviour;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.PathClass;
 import io.meshd.protocol.PortSearchMessage;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.time.Deadlines;
-import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,18 +28,15 @@ import org.jspecify.annotations.Nullable;
  * likely right.
  *
  * <p>Both ends must agree to a search, by signals or by calls in the DHT. A node asks for one when ordinary hole
- * punching has failed and packets need the peer, or when it is a standby relay. It makes one search at a time, within
- * {@link SearchBudget} and {@link Search#FLOWS_A_SECOND}, and stops when the router is overloaded.
+ * punching has failed and {@link SearchPlanner} finds it useful. It makes one search at a time, and stops when the router
+ * is overloaded.
  *
  * <p>Has no clock or socket of its own; belongs to {@code Signalling}. A search does not prove that a path works.
  * Endpoints at which the peer is heard become candidates of {@link PeerPaths}, which probes them.
  */
 public final class PortSearch {
-    private static final double MILLIS = 1e6;
     private static final long SECONDS = 1_000_000_000L;
 
-    /** The addresses in an older signal may be outdated, so no search is based on it. */
-    static final long SIGNAL_VALID_NANOS = 30 * SECONDS;
     /** Pause after the other side was busy. */
     static final long BUSY_PAUSE_NANOS = 3 * SECONDS;
     /**
@@ -65,16 +52,6 @@ public final class PortSearch {
     static final long URGENT_PAUSE_NANOS = 10 * SECONDS;
     /** Time for ordinary hole punching after the signal of an idle peer. */
     private static final long STANDBY_DELAY_NANOS = 3 * SECONDS;
-    /**
-     * Pause of searches for idle peers after any search has failed. The cause, such as a busy router, may persist, and
-     * these searches must not use up the budget.
-     */
-    private static final long STANDBY_PAUSE_NANOS = 90 * SECONDS;
-
-    /** A node looks for a {@linkplain #needsSecondPath second path} only while it has made fewer searches in the hour. */
-    private static final int SECOND_PATH_SEARCHES_MAX = 2;
-
-    private final PublicKey self;
     private final Paths paths;
     private final SignallingContext context;
     private final SearchSocketPool sockets;
@@ -82,34 +59,25 @@ public final class PortSearch {
     private final SignalSender sender;
     private final SearchSource source;
     private final SearchBudget budget = new SearchBudget();
+    private final SearchPlanner planner;
     /** The peers to ask for a search, and when. Contains only peers that {@link Paths} knows. */
     private final Map<PublicKey, Long> wanted = new LinkedHashMap<>();
     private final Map<PublicKey, Long> pausedUntilNanos = new LinkedHashMap<>();
-    private final Map<PublicKey, LastSignal> lastSignals = new LinkedHashMap<>();
-    /** The outside address of each peer when a search for it was last considered. */
-    private final Map<PublicKey, InetAddress> targets = new HashMap<>();
     private @Nullable Search search;
 
-    /** Whether {@link #isRelayEnough} was false when the search began. */
+    /** Whether {@link SearchPlanner#isRelayEnough} was false when the search began. */
     private boolean needsDirectPath;
-    /** Whether the last search could detect a full NAT table, so that {@link RecentFlows} did not limit it. */
-    private boolean wasTableMonitored;
-    /** When the last search ended that had begun new flows and found no path. */
-    private long failedNanos = Deadlines.NEVER;
     private boolean allowed = true;
-
-    /** The last signal of a peer. */
-    private record LastSignal(Frame.Signal signal, long atNanos) {}
 
     public PortSearch(PublicKey self, Paths paths, SignallingContext context, LocalSockets localSockets,
             RandomGenerator random, SignalSender sender) {
-        this.self = self;
         this.paths = paths;
         this.context = context;
         this.sockets = new SearchSocketPool(localSockets, paths);
         this.random = random;
         this.sender = sender;
         this.source = new SearchSource(paths, context, random);
+        this.planner = new SearchPlanner(self, paths, context, sockets, budget, random, sender);
     }
 
     /** Returns the extra sockets of this node, each with a number of its own. */
@@ -142,8 +110,17 @@ public final class PortSearch {
             if (current != null) {
                 stop(nowNanos, current, "policy.allow_signaling_upgrade is now false", out);
             }
-
         }
+    }
+
+    /** Whether a search for this peer has to wait for up to an hour, because too many have failed. */
+    public boolean isExhausted(long nowNanos, PublicKey peer) {
+        return planner.isExhausted(nowNanos, peer);
+    }
+
+    /** See {@link SearchPlanner#isPendingForStandby}. */
+    public boolean isPendingForStandby(long nowNanos, PublicKey peer) {
+        return !isPaused(nowNanos, peer) && planner.isPendingForStandby(nowNanos, peer);
     }
 
     /** Requests a search, because rounds of signals have failed. */
@@ -168,23 +145,22 @@ public final class PortSearch {
 
         wanted.remove(peer);
         pausedUntilNanos.remove(peer);
-        lastSignals.remove(peer);
-        targets.remove(peer);
+        planner.remove(peer);
         sockets.remove(nowNanos, peer, out);
     }
 
     /** Processes a new and correctly signed signal of a peer. */
     public void handle(long nowNanos, Frame.Signal signal, Outbox out) {
         PublicKey peer = signal.from();
-        lastSignals.put(peer, new LastSignal(signal, nowNanos));
+        planner.signalled(nowNanos, signal);
         if ((context.isStandbyRelay() && paths.of(peer).isSparing(nowNanos))
-                || isNeededForStandby(nowNanos, paths.of(peer))) {
+                || planner.isNeededForStandby(nowNanos, paths.of(peer))) {
             want(nowNanos + STANDBY_DELAY_NANOS, peer);
         }
         Search current = search != null && search.peer.equals(peer) ? search : null;
         if (current != null && (signal.search().step() == PortSearchMessage.Step.ASK
                 || signal.search().step() == PortSearchMessage.Step.READY)) {
-            current.handleEndpoint(stableEndpoint(signal));
+            current.handleEndpoint(PublicAddresses.stableEndpoint(signal));
         }
         if (signal.search().step() == PortSearchMessage.Step.ASK) {
             handleAsk(nowNanos, peer, current, out);
@@ -218,7 +194,7 @@ public final class PortSearch {
             sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.STOP), 0, out);
             return;
         }
-        if (!hasRoom(nowNanos, planned)) {
+        if (!planner.hasRoom(nowNanos, planned)) {
             sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.BUSY), 0, out);
             return;
         }
@@ -319,15 +295,14 @@ public final class PortSearch {
             return null;
         }
         if (!allowed || (current != null && !yieldsTo(nowNanos, current, peer, outside)) || paths.find(peer) == null
-                || !isInBudget(nowNanos, peer, outside)) {
+                || !planner.isInBudget(nowNanos, peer, outside)) {
             return null;
         }
         if (current != null) {
             end(nowNanos, current,
                     current.peer.equals(peer) ? "the peer has called again" : "another peer has its turn", out);
         }
-        begin(new Search(nowNanos, peer, role, outside,
-                stableEndpoint, false, null, sockets, random, sender, Search.Phase.READY));
+        begin(planner.planSlow(nowNanos, peer, outside, stableEndpoint));
         return search;
     }
 
@@ -340,175 +315,8 @@ public final class PortSearch {
                 && budget.count(peer) < budget.count(current.peer));
     }
 
-    // Conditions for a search.
-
-    /** Without room in the NAT table, a search would fail and still count in the budgets of both sides. */
-    private boolean hasRoom(long nowNanos, Search planned) {
-        return (wasTableMonitored && planned.third() != null) || sockets.flows.hasRoomFor(nowNanos, planned.role);
-    }
-
-    private boolean isInBudget(long nowNanos, PublicKey peer, InetAddress outside) {
-        targets.put(peer, outside);
-        PeerPaths peerPaths = paths.of(peer);
-        if (!isRelayEnough(peerPaths)) {
-            return budget.allowsUrgent(nowNanos, peer, context.network(), outside);
-        }
-        // Only a standby relay searches for an idle member of a crowd. It may retry soon, but must not use the reserved
-        // searches.
-        return peerPaths.isSparing(nowNanos)
-                ? budget.allowsUrgent(nowNanos, peer, context.network(), outside) && !budget.isLow()
-                : budget.allows(nowNanos, peer, context.network(), outside);
-    }
-
-    /** Whether a search for this peer has to wait for up to an hour, because too many have failed. */
-    public boolean isExhausted(long nowNanos, PublicKey peer) {
-        InetAddress target = targets.get(peer);
-        return target != null && (budget.isExhausted(nowNanos, peer, context.network(), target)
-                || isReservedForOthers(paths.of(peer), target));
-    }
-
-    /**
-     * Whether this peer is denied a search because only the reserved ones are left, which are for peers without any
-     * path. A peer on a fallback relay still gets one in two cases: a search has found it at this address before, so
-     * this one will probably succeed and be refunded; or a third host needs the direct path for relaying.
-     */
-    private boolean isReservedForOthers(PeerPaths peerPaths, InetAddress outside) {
-        return budget.isLow() && peerPaths.chosen() instanceof Endpoint.Relayed by
-                && context.isFallbackRelay(by.relay())
-                && !budget.wasFound(peerPaths.peer(), outside)
-                && !context.isNeededForRelaying(peerPaths.peer());
-    }
-
-    /**
-     * Prepares a search with a peer. Returns null if the search would be useless or is not allowed, or if it would be
-     * slow and a relay makes it unnecessary.
-     */
     private @Nullable Search plan(long nowNanos, PublicKey peer, Search.Phase first) {
-        PeerPaths peerPaths = paths.find(peer);
-        LastSignal last = lastSignals.get(peer);
-        if (!allowed || peerPaths == null || peerPaths.hasDirectPath() || last == null
-                || nowNanos - last.atNanos > SIGNAL_VALID_NANOS) {
-            return null;
-        }
-        SearchRole role = SearchRole.of(context.mapping(), last.signal.mapping());
-        if (role == null && (first != Search.Phase.ASKING || peerPaths.isFlowing(nowNanos)
-                || peerPaths.isAwaitedInCrowd(nowNanos) || isForStandby(nowNanos, peerPaths)
-                || needsSecondPath(nowNanos, peerPaths))) {
-            role = SearchRole.guess(context.mapping(), last.signal.mapping());
-        }
-        InetSocketAddress stableEndpoint = role == SearchRole.HARD ? stableEndpoint(last.signal) : null;
-        InetAddress outside = stableEndpoint == null ? outside(last.signal) : stableEndpoint.getAddress();
-        if (role == null || outside == null || (role == SearchRole.HARD && stableEndpoint == null) || isOwn(outside)
-                || !isInBudget(nowNanos, peer, outside)) {
-            return null;
-        }
-        if (isReservedForOthers(peerPaths, outside)) {
-            return null;
-        }
-        RouterLoadMonitor routerLoad = routerLoad(nowNanos, peer);
-        return routerLoad == null && (role == SearchRole.BOTH_HARD || isRelayEnough(peerPaths))
-                ? null
-                : new Search(nowNanos, peer, role, outside, stableEndpoint, self.compareTo(peer) < 0, routerLoad,
-                        sockets, random, sender, first);
-    }
-
-    /**
-     * Returns the single public address at which others see a peer. Null if there is none, or if there are several,
-     * because a whole pool of addresses would have to be searched.
-     */
-    public static @Nullable InetAddress outside(Frame.Signal signal) {
-        List<InetAddress> seen = publicV4(signal, SignalCandidate.Kind.REFLEXIVE).map(InetSocketAddress::getAddress)
-                .distinct().toList();
-        return seen.size() == 1 ? seen.getFirst() : null;
-    }
-
-    /** Returns the public endpoint of a peer behind an easy NAT, which is the same for all destinations. */
-    private static @Nullable InetSocketAddress stableEndpoint(Frame.Signal signal) {
-        return Stream.of(SignalCandidate.Kind.REFLEXIVE, SignalCandidate.Kind.PORT_MAPPED, SignalCandidate.Kind.LOCAL)
-                .flatMap(kind -> publicV4(signal, kind)).findFirst().orElse(null);
-    }
-
-    private static Stream<InetSocketAddress> publicV4(Frame.Signal signal, SignalCandidate.Kind kind) {
-        return signal.candidates().stream().filter(candidate -> candidate.kind() == kind)
-                .map(SignalCandidate::address).filter(PortSearch::isPublicV4);
-    }
-
-    /** Whether this is an address that everybody can reach, if no NAT is before it. */
-    public static boolean isPublicV4(InetSocketAddress address) {
-        return address.getAddress() instanceof Inet4Address && AddressScope.of(address) == AddressScope.GLOBAL;
-    }
-
-    /** Whether the address is this node's own. Then both hosts are behind one NAT, and no probe would arrive. */
-    private boolean isOwn(InetAddress outside) {
-        return context.ownCandidates().stream().anyMatch(own -> own.address().getAddress().equals(outside));
-    }
-
-    /**
-     * Whether this node, as a standby relay, needs a direct path to a peer that is idle or has no marked relay. The
-     * search should come before the marked relay fails, because a host behind a hard NAT gets signals through that relay.
-     */
-    private boolean isNeededForStandby(long nowNanos, PeerPaths peerPaths) {
-        return context.isStandbyRelay() && context.mapping() == MappingBehaviour.ENDPOINT_INDEPENDENT
-                && !peerPaths.hasDirectPath() && (peerPaths.isSparing(nowNanos) || !isRelayEnough(peerPaths));
-    }
-
-    /**
-     * Whether this node, in a mesh too small for a standby relay, reaches other sites only through marked relays. One
-     * direct path to an ordinary member lets it exchange signals when those fail.
-     */
-    private boolean needsSecondPath(long nowNanos, PeerPaths peerPaths) {
-        return context.mapping() == MappingBehaviour.UNKNOWN && !peerPaths.isSparing(nowNanos)
-                && budget.count(nowNanos) < SECOND_PATH_SEARCHES_MAX
-                && context.messengers(peerPaths.peer()).stream().filter(context::isFallbackRelay)
-                        .noneMatch(member -> paths.of(member).chosen() instanceof Endpoint.Direct direct
-                                && AddressScope.of(direct.address()) == AddressScope.GLOBAL);
-    }
-
-    /** Whether a search for the standby relay may begin now. It never waits if a third host needs the path. */
-    private boolean isForStandby(long nowNanos, PeerPaths peerPaths) {
-        return isNeededForStandby(nowNanos, peerPaths) && (context.isNeededForRelaying(peerPaths.peer())
-                || (!peerPaths.mayWait(nowNanos) && PathTimings.since(failedNanos, nowNanos) > STANDBY_PAUSE_NANOS));
-    }
-
-    /**
-     * Whether this node, as a standby relay, still owes a peer a search that the limits allow. It may have been busy when
-     * the peer's last signal came, and then needs another one.
-     */
-    public boolean isPendingForStandby(long nowNanos, PublicKey peer) {
-        LastSignal last = lastSignals.get(peer);
-        InetAddress outside = last == null ? null : outside(last.signal);
-        return last != null && outside != null && isNeededForStandby(nowNanos, paths.of(peer)) && !isOwn(outside)
-                && (last.signal.mapping().isDependent() || last.signal.mapping() == MappingBehaviour.UNKNOWN)
-                && !isPaused(nowNanos, peer)
-                && !budget.isExhausted(nowNanos, peer, context.network(), outside) && !budget.isLow();
-    }
-
-    /** Whether a marked relay carries the packets, and no third host needs a direct path to this peer for relaying. */
-    private boolean isRelayEnough(PeerPaths peerPaths) {
-        return peerPaths.pathClass() == PathClass.RELAY && peerPaths.chosen() instanceof Endpoint.Relayed relayed
-                && !context.isFallbackRelay(relayed.relay())
-                && !context.isNeededForRelaying(peerPaths.peer());
-    }
-
-    /** Returns a monitor that probes a third peer beyond the router; null if there is no such peer. */
-    private @Nullable RouterLoadMonitor routerLoad(long nowNanos, PublicKey peer) {
-        List<PublicKey> thirdPeers = new ArrayList<>(context.messengers(peer));
-        if (paths.of(peer).isSparing(nowNanos)) {
-            // For an idle peer, marked relays are last in the list. They are preferred here, because they may be the
-            // only peers that answer probes from new sockets.
-            thirdPeers.sort(Comparator.comparing(context::isFallbackRelay));
-        }
-        for (PublicKey third : thirdPeers) {
-            PeerPaths peerPaths = paths.find(third);
-            for (PathView path : peerPaths == null ? List.<PathView>of() : peerPaths.candidates(nowNanos)) {
-                Double rtt = path.rttMillis();
-                if (path.state() == PathState.ALIVE && rtt != null && path.endpoint() instanceof Endpoint.Direct direct
-                        && direct.isByOnePort() && isPublicV4(direct.address())) {
-                    return new RouterLoadMonitor(nowNanos, third, direct, (long) (rtt * MILLIS), sockets);
-                }
-            }
-        }
-        return null;
+        return allowed ? planner.plan(nowNanos, peer, first) : null;
     }
 
     private void begin(Search planned) {
@@ -516,7 +324,7 @@ public final class PortSearch {
         sockets.keepForAllMembers(context.isStandbyRelay());
         planned.hasSucceededBefore = budget.wasFound(planned.peer, planned.outside);
         PeerPaths peerPaths = paths.find(planned.peer);
-        needsDirectPath = peerPaths != null && !isRelayEnough(peerPaths);
+        needsDirectPath = peerPaths != null && !planner.isRelayEnough(peerPaths);
         if (peerPaths != null) {
             // A path that the search finds is attributed to the relay or third peer that helped.
             peerPaths.searchSockets().begin(peerPaths.chosen() instanceof Endpoint.Relayed(PublicKey relay, PublicKey _)
@@ -591,7 +399,7 @@ public final class PortSearch {
             case NOT_FOUND -> {
                 end(nowNanos, current, "nothing found", out);
                 if (source.failed(current)) {
-                    failedNanos = Deadlines.NEVER;
+                    planner.forgetFailure();
                     retryAfterPause(nowNanos, current.peer);
                 }
             }
@@ -629,27 +437,18 @@ public final class PortSearch {
         wanted.put(peer, nowNanos + SearchBudget.PAUSE_NANOS);
     }
 
-    /**
-     * Whether a search for an idle member of a crowd might close the socket to another member. That one would then ask
-     * for the next search, without end. Only the hard side knows whether it has room.
-     */
-    private boolean isNeedless(long nowNanos, Search planned) {
-        return paths.of(planned.peer).isSparing(nowNanos) && !context.isStandbyRelay()
-                && !context.isNeededForRelaying(planned.peer) && (planned.role == SearchRole.EASY || sockets.isFull());
-    }
-
     private void startNext(long nowNanos) {
         for (PublicKey peer : List.copyOf(wanted.keySet())) {
             if (nowNanos - wanted.getOrDefault(peer, nowNanos) < 0) {
                 continue;
             }
             wanted.remove(peer);
-            Search planned = context.isWanted(peer) || isForStandby(nowNanos, paths.of(peer))
+            Search planned = context.isWanted(peer) || planner.isForStandby(nowNanos, paths.of(peer))
                     ? plan(nowNanos, peer, Search.Phase.ASKING)
                     : null;
-            if (planned != null && !hasRoom(nowNanos, planned)) {
+            if (planned != null && !planner.hasRoom(nowNanos, planned)) {
                 wantAfterPause(nowNanos, peer);
-            } else if (planned != null && !isNeedless(nowNanos, planned)) {
+            } else if (planned != null && !planner.isNeedless(nowNanos, planned)) {
                 source.choose(planned);
                 begin(planned);
                 return;
@@ -665,7 +464,6 @@ public final class PortSearch {
     private void end(long nowNanos, Search current, @Nullable String why, Outbox out) {
         search = null;
         paths.tally().searchFlows += current.flows();
-        wasTableMonitored = current.isCounted ? current.isTableMonitored() : wasTableMonitored;
         if (why != null) {
             note(nowNanos, current, why);
         }
@@ -673,8 +471,8 @@ public final class PortSearch {
         PeerPaths peerPaths = paths.find(current.peer);
         if (peerPaths != null) {
             peerPaths.searchSockets().end(nowNanos);
-            failedNanos = current.isCounted && !peerPaths.hasWorkingDirectPath() ? nowNanos : failedNanos;
         }
+        planner.ended(nowNanos, current);
     }
 
     private void note(long nowNanos, Search current, String what) {

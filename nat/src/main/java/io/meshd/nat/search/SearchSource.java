@@ -52,7 +52,7 @@ final class SearchSource {
         List<Integer> ports = own.stream().filter(one -> one.kind() == SignalCandidate.Kind.LOCAL)
                 .map(one -> one.address().getPort()).toList();
         return own.stream().filter(one -> one.kind() == SignalCandidate.Kind.REFLEXIVE).map(SignalCandidate::address)
-                .filter(seen -> PortSearch.isPublicV4(seen) && ports.contains(seen.getPort())).findFirst();
+                .filter(seen -> PublicAddresses.isPublicV4(seen) && ports.contains(seen.getPort())).findFirst();
     }
 
     private boolean hasNeighbour(PublicKey searched) {

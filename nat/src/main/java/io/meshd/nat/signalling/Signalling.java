@@ -11,6 +11,7 @@ import io.meshd.nat.SignallingContext;
 import io.meshd.nat.search.AgreedPorts;
 import io.meshd.nat.search.LocalSockets;
 import io.meshd.nat.search.PortSearch;
+import io.meshd.nat.search.PublicAddresses;
 import io.meshd.nat.search.SourcePorts;
 import io.meshd.protocol.Endpoint;
 import io.meshd.protocol.Frame;
@@ -258,7 +259,7 @@ public final class Signalling {
      * address. It then signals the neighbour, whose answer has that address.
      */
     private void learnNatAddress(long nowNanos, Frame.Signal signal, @Nullable PublicKey signaler, Outbox out) {
-        InetAddress outside = PortSearch.outside(signal);
+        InetAddress outside = PublicAddresses.outside(signal);
         if (signaler == null) {
             if (outside != null && isInPrivateNetwork(paths.find(signal.from())) && context.learnNatAddress(outside)) {
                 ownEndpointsChanged(nowNanos);
@@ -268,7 +269,7 @@ public final class Signalling {
                 }
             }
         } else if (outside != null && isInPrivateNetwork(paths.find(signaler)) && context.ownCandidates().stream()
-                .map(SignalCandidate::address).noneMatch(PortSearch::isPublicV4)) {
+                .map(SignalCandidate::address).noneMatch(PublicAddresses::isPublicV4)) {
             awaitsNatAddress = signal.from();
             out.send(signaler, sign(signaler, false, PortSearchMessage.NONE, context.portStep()));
         }
@@ -355,7 +356,7 @@ public final class Signalling {
      */
     private static List<SignalCandidate> withForwardedPort(Frame.Signal signal) {
         InetAddress outside = signal.mapping().isDependent() || signal.mapping() == MappingBehaviour.UNKNOWN
-                ? PortSearch.outside(signal)
+                ? PublicAddresses.outside(signal)
                 : null;
         if (outside == null) {
             return signal.candidates();

@@ -5,7 +5,7 @@ import io.meshd.nat.CandidateKind;
 import io.meshd.nat.SignallingContext;
 import io.meshd.nat.observed.OwnEndpoint;
 import io.meshd.nat.observed.OwnEndpoints;
-import io.meshd.nat.search.PortSearch;
+import io.meshd.nat.search.PublicAddresses;
 import io.meshd.nat.signalling.Signalling;
 import io.meshd.node.NodePlan;
 import io.meshd.node.peers.Neighbour;
@@ -137,7 +137,7 @@ final class NodeSignallingContext implements SignallingContext {
             return List.of();
         }
         List<InetAddress> outside = receiver.paths.lastGood().stream().map(Endpoint.Direct::address)
-                .filter(PortSearch::isPublicV4).map(InetSocketAddress::getAddress).toList();
+                .filter(PublicAddresses::isPublicV4).map(InetSocketAddress::getAddress).toList();
         return messengers(to).stream().filter(key -> {
             Neighbour one = neighbours.of(key);
             return one != null && one.chosen() instanceof Endpoint.Direct direct
