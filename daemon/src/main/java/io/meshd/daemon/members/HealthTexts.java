@@ -110,7 +110,9 @@ final class HealthTexts {
             case REFUSED_PACKETS -> new Text("it drops packets of a peer because of their addresses", DETAILS, STATUS);
             case UDP_BLOCKED -> new Text("UDP is blocked there, so its packets go over TCP",
                     "allow UDP in the firewall of its network, and check with this", "meshd netcheck");
-            case RELAY_TCP -> new Text("it cannot use a relay over TCP, or cannot serve as one", DETAILS, STATUS);
+            case RELAY_TCP ->
+                new Text("it reaches a relay neither by UDP nor by TCP, or has a problem with relay.listen_tcp",
+                        DETAILS, STATUS);
             case RELAY_FULL -> new Text("it refuses to relay for more peers", DETAILS, STATUS);
             case DHT -> new Text("it does not reach the DHT", "see whether its network blocks BitTorrent",
                     "meshd netcheck");

@@ -166,7 +166,8 @@ public final class Netcheck {
     }
 
     private static NetcheckReport.Relay relay(NeighbourView view) {
-        boolean isDirect = view.hasSession() && view.endpoint() instanceof Endpoint.Direct;
+        boolean isDirect = view.hasSession() && view.endpoint() instanceof Endpoint.Direct
+                && view.pathClass() != PathClass.NONE;
         boolean isGone = view.state() == MemberState.DEAD || view.state() == MemberState.LEFT;
         String reason = isGone || !view.hasSession()
                 ? isGone ? "it is not reached" : "it has no session with this host"
