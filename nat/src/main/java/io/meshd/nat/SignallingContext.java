@@ -76,6 +76,16 @@ public interface SignallingContext {
     /** Whether a third host lacks a relay, which a direct path to this peer could give it. Relays use no other relays. */
     boolean isNeededForRelaying(PublicKey peer);
 
+    /** Whether this node is a standby relay, or would be one in a crowd. */
+    default boolean offersStandby() {
+        return false;
+    }
+
+    /** The same for a peer. */
+    default boolean offersStandby(PublicKey peer) {
+        return false;
+    }
+
     /** Whether this node keeps a session with each member of a crowd, and would relay for them as a last resort. */
     default boolean isStandbyRelay() {
         return false;

@@ -10,6 +10,7 @@ import io.meshd.protocol.Frame;
 import io.meshd.protocol.Outbox;
 import io.meshd.protocol.SignalCandidate;
 import io.meshd.protocol.time.DeadlineMap;
+import io.meshd.protocol.time.Deadlines;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -65,7 +66,10 @@ public final class AgreedPorts {
      */
     private static final long SIGNALLED_AGREEMENT_NANOS = 10 * SECONDS;
 
-    /** The most peers that are tried at a time. Others have to wait. */
+    /** How long a standby relay and an idle member go on after a signal. This is enough for two tries. */
+    private static final long STANDBY_NANOS = 10 * SECONDS;
+
+    /** The most peers that are tried at a time. Others have to wait, but never for idle members of a crowd. */
     static final int PEERS_MAX = 8;
     /** The ports lie below Linux's ephemeral range, so the kernel does not assign them to other programs. */
     private static final int PORT_FIRST = 20_000;
@@ -74,6 +78,7 @@ public final class AgreedPorts {
     private final PublicKey self;
     private final Paths paths;
     private final SignallingContext context;
+    private final PortSearch search;
     private final SearchSocketPool sockets;
     private final RandomGenerator random;
     private final Map<PublicKey, Attempt> attempts = new LinkedHashMap<>();
@@ -92,14 +97,17 @@ public final class AgreedPorts {
         long agreement;
         long agreedNanos;
         int sent;
+        /** Until when the tries go on even if the peer is not wanted. */
+        long owedUntilNanos = Deadlines.NEVER;
     }
 
-    public AgreedPorts(PublicKey self, Paths paths, SignallingContext context, SearchSocketPool sockets,
+    public AgreedPorts(PublicKey self, Paths paths, SignallingContext context, PortSearch search,
             RandomGenerator random) {
         this.self = self;
         this.paths = paths;
         this.context = context;
-        this.sockets = sockets;
+        this.search = search;
+        this.sockets = search.sockets();
         this.random = random;
     }
 
@@ -119,8 +127,28 @@ public final class AgreedPorts {
 
     /** Begins to try a peer that is wanted and has no direct path, unless this node already does. */
     public void seek(long nowNanos, PublicKey peer) {
-        if (attempts.size() < PEERS_MAX && attempts.putIfAbsent(peer, new Attempt()) == null) {
+        if (!attempts.containsKey(peer) && hasPlaceFor(nowNanos, peer)) {
+            attempts.put(peer, new Attempt());
             due.set(peer, nowNanos + GRACE_NANOS);
+        }
+    }
+
+    private boolean hasPlaceFor(long nowNanos, PublicKey peer) {
+        PeerPaths peerPaths = paths.find(peer);
+        return peerPaths != null && !search.postponesOtherTries(nowNanos, peerPaths) && attempts.keySet().stream()
+                .filter(other -> peerPaths.isSparing(nowNanos) || !paths.of(other).isSparing(nowNanos))
+                .count() < PEERS_MAX;
+    }
+
+    /**
+     * Tries a peer for a short time even if it is not wanted, because one of the two hosts is a standby relay. Both call
+     * this when they get the other's signal.
+     */
+    public void seekForStandby(long nowNanos, PublicKey peer) {
+        seek(nowNanos, peer);
+        Attempt attempt = attempts.get(peer);
+        if (attempt != null) {
+            attempt.owedUntilNanos = nowNanos + STANDBY_NANOS;
         }
     }
 
@@ -130,11 +158,12 @@ public final class AgreedPorts {
      */
     public void agree(long nowNanos, PublicKey peer, long agreement, Outbox out) {
         Attempt before = attempts.get(peer);
-        if (before == null ? attempts.size() < PEERS_MAX : before.agreement != agreement) {
+        if (before == null ? hasPlaceFor(nowNanos, peer) : before.agreement != agreement) {
             remove(nowNanos, peer, out);
             Attempt agreed = attempts.computeIfAbsent(peer, _ -> new Attempt());
             agreed.agreement = agreement;
             agreed.agreedNanos = nowNanos;
+            agreed.owedUntilNanos = agreement == 0 ? Deadlines.NEVER : nowNanos + AGREEMENT_NANOS;
             due.set(peer, nowNanos + OPEN_DELAY_NANOS);
         }
     }
@@ -170,7 +199,7 @@ public final class AgreedPorts {
             Attempt attempt = attempts.get(peer);
             PeerPaths peerPaths = paths.find(peer);
             if (attempt == null || peerPaths == null || peerPaths.hasDirectPath()
-                    || !shouldContinue(nowNanos, peer, attempt)) {
+                    || !shouldContinue(nowNanos, peer, attempt) || search.postponesOtherTries(nowNanos, peerPaths)) {
                 remove(nowNanos, peer, out);
             } else if (attempt.agreement != 0
                     && nowNanos - attempt.agreedNanos > (context.isPresent(peer)
@@ -183,9 +212,10 @@ public final class AgreedPorts {
         }
     }
 
-    /** The peer relies on an agreement, so its tries continue even if this node is overloaded and postpones others. */
+    /** The peer relies on tries that are owed, so they continue even if this node is overloaded and postpones others. */
     private boolean shouldContinue(long nowNanos, PublicKey peer, Attempt attempt) {
-        return context.isWanted(peer) || (attempt.agreement != 0 && nowNanos - attempt.agreedNanos < AGREEMENT_NANOS);
+        return context.isWanted(peer)
+                || (attempt.owedUntilNanos != Deadlines.NEVER && nowNanos - attempt.owedUntilNanos < 0);
     }
 
     public long nextDeadlineNanos() {

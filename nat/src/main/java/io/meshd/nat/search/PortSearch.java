@@ -118,6 +118,14 @@ public final class PortSearch {
         return planner.isExhausted(nowNanos, peer);
     }
 
+    /**
+     * Whether tries from other ports have to wait. For idle members of a crowd behind hard NATs they would go on without
+     * end, and take the room in the NAT that searches need.
+     */
+    boolean postponesOtherTries(long nowNanos, PeerPaths peerPaths) {
+        return peerPaths.isSparing(nowNanos) && planner.seemsHard(peerPaths.peer()) && !flows().allowsIdleTry(nowNanos);
+    }
+
     /** See {@link SearchPlanner#isPendingForStandby}. */
     public boolean isPendingForStandby(long nowNanos, PublicKey peer) {
         return !isPaused(nowNanos, peer) && planner.isPendingForStandby(nowNanos, peer);
@@ -321,7 +329,7 @@ public final class PortSearch {
 
     private void begin(Search planned) {
         search = planned;
-        sockets.keepForAllMembers(context.isStandbyRelay());
+        sockets.keepForAllMembers(context.offersStandby());
         planned.hasSucceededBefore = budget.wasFound(planned.peer, planned.outside);
         PeerPaths peerPaths = paths.find(planned.peer);
         needsDirectPath = peerPaths != null && !planner.isRelayEnough(peerPaths);
@@ -374,12 +382,11 @@ public final class PortSearch {
             paths.tally().searchesFound += current.isCounted ? 1 : 0;
             // A successful search is refunded, because a laptop without a relay needs one each time it wakes.
             // Beside a marked relay it counts, but another may follow soon: a router that restarts loses the path.
-            if (current.isCounted && peerPaths != null
-                    && peerPaths.isAliveAt(at -> at.getAddress().equals(current.outside))) {
-                if (needsDirectPath || context.isStandbyRelay()) {
+            if (current.isCounted && peerPaths != null && worksAt(peerPaths, current.outside)) {
+                if (needsDirectPath || context.offersStandby()) {
                     budget.refund(nowNanos, current.peer, current.outside);
                 } else {
-                    budget.allowRetry(nowNanos, current.peer);
+                    budget.found(nowNanos, current.peer, current.outside);
                 }
             }
             end(nowNanos, current, "a direct path works", out);
@@ -418,6 +425,13 @@ public final class PortSearch {
                 stop(nowNanos, current, "the router is overloaded (" + current.overloadReason() + ")", out);
             }
         }
+    }
+
+    /** The chosen path may not count as alive yet, if its port was tried in vain before the search. */
+    private static boolean worksAt(PeerPaths peerPaths, InetAddress outside) {
+        return peerPaths.isAliveAt(at -> at.getAddress().equals(outside))
+                || (peerPaths.chosen() instanceof Endpoint.Direct direct
+                        && direct.address().getAddress().equals(outside));
     }
 
     /**

@@ -27,10 +27,11 @@ public final class RecentFlows {
     private static final long TIMEOUT_NANOS = 31_000_000_000L;
     /** RFC 4787 section 4.3 requires a timeout of at least two minutes. */
     private static final long LONG_TIMEOUT_NANOS = 121_000_000_000L;
+    private static final int WITH_IDLE_TRIES_MAX = 60;
     private static final int WITH_REPETITIONS_MAX = 400;
     private static final int WITH_LOOKUPS_MAX = 700;
     /** With this many tries, a search finds one of 256 open ports in 95 of 100 cases before it has to wait. */
-    private static final int TRIES_MAX = 780;
+    static final int TRIES_MAX = 780;
     private static final int WITH_URGENT_TRIES_MAX = 840;
     private static final int MAX = 880;
     /** With a lower capacity, no search could begin. */
@@ -141,6 +142,11 @@ public final class RecentFlows {
      */
     boolean allowsAnotherHole(long nowNanos) {
         return room(nowNanos, MAX - Search.HOLES) > 0;
+    }
+
+    /** Whether there is room for a try that nobody waits for, and that will probably fail. */
+    boolean allowsIdleTry(long nowNanos) {
+        return room(nowNanos, WITH_IDLE_TRIES_MAX) > 0;
     }
 
     /** Whether there is room to repeat a failed try from yet another source port. */

@@ -62,6 +62,8 @@ final class Search {
     private static final long ASK_AGAIN_NANOS = SECONDS;
     /** Interval at which the signal {@code AIM} is repeated. It is useful only while the NAT mappings exist. */
     private static final long AIM_AGAIN_NANOS = 400 * MILLIS;
+    /** Interval at which the hard side of a slow search repeats {@code OPEN}, to say that it still holds its ports. */
+    private static final long HOLDING_AGAIN_NANOS = 4 * SECONDS;
     /** How often each message is sent, because messages may be lost or overtaken. */
     private static final int MESSAGE_COPIES_MAX = 3;
 
@@ -116,6 +118,8 @@ final class Search {
     private @Nullable InetSocketAddress predictedEndpoint;
     private Phase phase;
     private long phaseUntilNanos;
+    /** When the easy side began its random tries. */
+    private long openedNanos;
     private long nextMessageNanos;
     private int messagesSent;
     private int flows;
@@ -258,6 +262,11 @@ final class Search {
         if (begins) {
             tries.searchAll(PortTries.RANDOM);
             enter(nowNanos, Phase.OPEN, routerLoad == null ? SLOW_TRY_NANOS : OPEN_NANOS);
+            openedNanos = nowNanos;
+        } else if (role == SearchRole.EASY && phase == Phase.OPEN && routerLoad != null && !isTableMonitored()
+                && flows < RecentFlows.TRIES_MAX && nowNanos - openedNanos < SLOW_TRY_NANOS) {
+            // The tries wait for room in the NAT. A new search would cost more than going on with this one.
+            phaseUntilNanos = nowNanos + OPEN_NANOS;
         }
         return begins;
     }
@@ -329,6 +338,7 @@ final class Search {
             case OPEN -> {
                 if (role == SearchRole.HARD) {
                     repeat(nowNanos, PortSearchMessage.of(PortSearchMessage.Step.OPEN), 0, ASK_AGAIN_NANOS, out);
+                    repeatWhileHolding(nowNanos, out);
                 }
                 send(nowNanos, out);
                 yield isLate ? Outcome.NOT_FOUND : Outcome.RUNNING;
@@ -341,6 +351,15 @@ final class Search {
             messagesSent++;
             nextMessageNanos = nowNanos + everyNanos;
             sender.send(peer, message, step, out);
+        }
+    }
+
+    /** The last message leaves the peer enough time for its tries, because a peer that was busy begins with it. */
+    private void repeatWhileHolding(long nowNanos, Outbox out) {
+        if (routerLoad == null && nowNanos - nextMessageNanos >= HOLDING_AGAIN_NANOS
+                && phaseUntilNanos - nowNanos > OPEN_NANOS) {
+            nextMessageNanos = nowNanos;
+            sender.send(peer, PortSearchMessage.of(PortSearchMessage.Step.OPEN), 0, out);
         }
     }
 

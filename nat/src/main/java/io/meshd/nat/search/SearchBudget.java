@@ -39,7 +39,8 @@ final class SearchBudget {
     static final int PER_PEER_MAX = 3;
 
     /**
-     * The most searches in an hour to one address from one network of this node. Several hosts may share that address.
+     * The most searches in an hour to one address from one network of this node, for peers that were not found there.
+     * Several hosts may share that address.
      */
     static final int PER_TARGET_MAX = 3;
     /**
@@ -93,8 +94,9 @@ final class SearchBudget {
     boolean isExhausted(long nowNanos, PublicKey peer, Set<InetAddress> network, InetAddress target) {
         expire(nowNanos);
         List<Spent> fromNetwork = spent.stream().filter(past -> past.network.equals(network)).toList();
-        List<Spent> toTarget = fromNetwork.stream().filter(past -> target.equals(past.target)).toList();
         found.values().removeIf(one -> nowNanos - one.atNanos >= FOUND_NANOS);
+        List<Spent> toTarget = fromNetwork.stream()
+                .filter(past -> target.equals(past.target) && !wasFound(past.peer, target)).toList();
         boolean wasFoundAtTarget = wasFound(peer, target);
         boolean hasFailed = !wasFoundAtTarget && toTarget.stream().anyMatch(past -> past.peer.equals(peer));
         return spent.size() >= SEARCHES_MAX || (hasFailed && isLow())
@@ -123,10 +125,17 @@ final class SearchBudget {
     }
 
     /**
-     * Stops counting the searches for a peer that has answered from this address, which is therefore not a victim's.
+     * Notes that a peer has answered from this address, which is therefore not a victim's. Its search still counts, but
+     * another may follow soon.
      */
-    void refund(long nowNanos, PublicKey peer, InetAddress target) {
+    void found(long nowNanos, PublicKey peer, InetAddress target) {
         found.put(peer, new Found(target, nowNanos));
+        allowRetry(nowNanos, peer);
+    }
+
+    /** Like {@link #found}, but the searches for the peer no longer count. */
+    void refund(long nowNanos, PublicKey peer, InetAddress target) {
+        found(nowNanos, peer, target);
         spent.removeIf(past -> past.peer.equals(peer) && (past.target == null || past.target.equals(target)));
     }
 

@@ -142,7 +142,8 @@ final class SearchPlanner {
      * Prepares a search with a peer. Returns null if the search would be useless or is not allowed, or if it would be
      * slow and a relay makes it unnecessary.
      */
-    @Nullable Search plan(long nowNanos, PublicKey peer, Search.Phase first) {
+    @Nullable
+    Search plan(long nowNanos, PublicKey peer, Search.Phase first) {
         PeerPaths peerPaths = paths.find(peer);
         LastSignal last = lastSignals.get(peer);
         if (peerPaths == null || peerPaths.hasDirectPath() || last == null
@@ -156,7 +157,9 @@ final class SearchPlanner {
             role = SearchRole.guess(context.mapping(), last.signal.mapping());
         }
         InetSocketAddress stableEndpoint = role == SearchRole.HARD ? PublicAddresses.stableEndpoint(last.signal) : null;
-        InetAddress outside = stableEndpoint == null ? PublicAddresses.outside(last.signal) : stableEndpoint.getAddress();
+        InetAddress outside = stableEndpoint == null
+                ? PublicAddresses.outside(last.signal)
+                : stableEndpoint.getAddress();
         if (role == null || outside == null || (role == SearchRole.HARD && stableEndpoint == null) || isOwn(outside)
                 || !isInBudget(nowNanos, peer, outside)) {
             return null;
@@ -186,15 +189,20 @@ final class SearchPlanner {
     }
 
     /**
-     * Whether this node, in a mesh too small for a standby relay, reaches other sites only through marked relays. One
-     * direct path to an ordinary member lets it exchange signals when those fail.
+     * Whether this node, in a small mesh, needs a path to this peer for the time when the marked relays fail. One path to
+     * any member at another site lets it exchange signals. Two hosts behind hard NATs also need the same member as their
+     * relay, so each looks for the members that would be standby relays in a crowd.
      */
     private boolean needsSecondPath(long nowNanos, PeerPaths peerPaths) {
         return context.mapping() == MappingBehaviour.UNKNOWN && !peerPaths.isSparing(nowNanos)
-                && budget.count(nowNanos) < SECOND_PATH_SEARCHES_MAX
-                && context.messengers(peerPaths.peer()).stream().filter(context::isFallbackRelay)
-                        .noneMatch(member -> paths.of(member).chosen() instanceof Endpoint.Direct direct
-                                && AddressScope.of(direct.address()) == AddressScope.GLOBAL);
+                && (context.offersStandby(peerPaths.peer())
+                        || (budget.count(nowNanos) < SECOND_PATH_SEARCHES_MAX && !reachesOtherSite(peerPaths.peer())));
+    }
+
+    private boolean reachesOtherSite(PublicKey except) {
+        return context.messengers(except).stream().filter(context::isFallbackRelay)
+                .anyMatch(member -> paths.of(member).chosen() instanceof Endpoint.Direct direct
+                        && AddressScope.of(direct.address()) == AddressScope.GLOBAL);
     }
 
     /** Whether a search for the standby relay may begin now. It never waits if a third host needs the path. */
@@ -213,6 +221,13 @@ final class SearchPlanner {
         return last != null && outside != null && isNeededForStandby(nowNanos, paths.of(peer)) && !isOwn(outside)
                 && (last.signal.mapping().isDependent() || last.signal.mapping() == MappingBehaviour.UNKNOWN)
                 && !budget.isExhausted(nowNanos, peer, context.network(), outside) && !budget.isLow();
+    }
+
+    /** Whether the last signal of a peer suggests that it is behind a hard NAT, and this node is not. */
+    boolean seemsHard(PublicKey peer) {
+        LastSignal last = lastSignals.get(peer);
+        return last != null && (SearchRole.of(context.mapping(), last.signal.mapping()) == SearchRole.EASY
+                || SearchRole.guess(context.mapping(), last.signal.mapping()) == SearchRole.EASY);
     }
 
     /** Whether a marked relay carries the packets, and no third host needs a direct path to this peer for relaying. */

@@ -136,7 +136,8 @@ public final class SourcePorts {
         List<InetSocketAddress> addresses = peerPaths.unansweredAddresses(ADDRESSES_MAX);
         boolean isHard = context.mapping().isDependent();
         // A try would use up the next ports of a hard NAT, which a running port search may have predicted.
-        if (addresses.isEmpty() || (isHard && search.isRunning())) {
+        if (addresses.isEmpty() || (isHard && search.isRunning())
+                || search.postponesOtherTries(nowNanos, peerPaths)) {
             return RETRY_NANOS;
         }
         if ((tries.getOrDefault(peer, 0) > 0 && !sockets.flows.allowsRepetition(nowNanos))

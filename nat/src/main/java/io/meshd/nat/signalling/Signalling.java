@@ -115,7 +115,7 @@ public final class Signalling {
         this.context = context;
         this.search = new PortSearch(self, paths, context, sockets, random, this::sendSearchMessage);
         this.sourcePorts = new SourcePorts(paths, context, search, random);
-        this.agreedPorts = new AgreedPorts(self, paths, context, search.sockets(), random);
+        this.agreedPorts = new AgreedPorts(self, paths, context, search, random);
     }
 
     /** Returns the port search, for callers that use it directly. */
@@ -247,11 +247,20 @@ public final class Signalling {
             search.handle(nowNanos, signal, out);
             if (!signal.mapping().isDependent()) {
                 agreedPorts.signalled(nowNanos, signal.from(), signal, out);
+                if (signal.mapping() == context.mapping() && lacksStandbyPath(paths.of(signal.from()))) {
+                    agreedPorts.seekForStandby(nowNanos, signal.from());
+                }
             }
             paths.askObservedEndpoint(nowNanos);
         } else {
             paths.tally().signalsRefused++;
         }
+    }
+
+    /** Whether this node or the peer is a standby relay, and the two have no direct path. */
+    private boolean lacksStandbyPath(PeerPaths peerPaths) {
+        return (context.isStandbyRelay() || peerPaths.searchSockets().leadsToStandbyRelay())
+                && !peerPaths.hasDirectPath();
     }
 
     /**

@@ -147,10 +147,7 @@ final class NodeSignallingContext implements SignallingContext {
 
     /** Without the marked relay, only a standby relay may reach a host behind a hard NAT. */
     private List<PublicKey> withStandbyInSecondRound(List<PublicKey> messengers) {
-        Stream<PublicKey> standby = messengers.stream().filter(key -> {
-            Neighbour one = neighbours.of(key);
-            return one != null && one.hasCapability(Capability.STANDBY_RELAY) && !one.grant().relayCapable();
-        }).limit(1);
+        Stream<PublicKey> standby = messengers.stream().filter(this::offersStandby).limit(1);
         return Stream.of(messengers.stream().limit(Signalling.MESSENGERS), standby, messengers.stream())
                 .flatMap(Function.identity()).distinct().toList();
     }
@@ -254,6 +251,18 @@ final class NodeSignallingContext implements SignallingContext {
     @Override
     public boolean usesDht() {
         return usesDht;
+    }
+
+    @Override
+    public boolean offersStandby() {
+        return offersStandby;
+    }
+
+    @Override
+    public boolean offersStandby(PublicKey peer) {
+        Neighbour neighbour = neighbours.of(peer);
+        return neighbour != null && neighbour.hasCapability(Capability.STANDBY_RELAY)
+                && !neighbour.grant().relayCapable();
     }
 
     @Override

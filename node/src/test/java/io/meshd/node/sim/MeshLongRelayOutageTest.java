@@ -7,6 +7,7 @@ import io.meshd.protocol.PathClass;
 import io.meshd.testing.SuccessRate;
 import io.meshd.testing.TestSeeds;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,10 +90,47 @@ class MeshLongRelayOutageTest {
         assertConnect(office, new Office.Pair(easy, site.getFirst()), new Office.Pair(site.getLast(), easy));
     }
 
-    /** Without a public host, a port search makes fewer tries, so about one in five is repeated after 30 s. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void twoSymmetricSitesOfASmallMeshMeetAtTheAdministrator(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = new Office(network, 16, site -> site % 2 == 1 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE)
+                .fill();
+        network.run(5 * 60 * SECOND);
+
+        office.relay.crash();
+
+        List<Long> nanos = office.connectNanos(IntStream.range(HARD, HARD + 3)
+                .mapToObj(i -> new Office.Pair(office.members.get(i), office.members.get(i + 8))).toList(),
+                30 * SECOND);
+        SuccessRate.assertMostly(90, () -> assertThat(nanos).allMatch(one -> one < 10 * SECOND));
+    }
+
+    /** By then, the administrator's neighbours try to open sessions with all hosts behind symmetric NATs. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void threeHostsThatRestartAtOnceShareTheRoomInTheAdministratorsNat(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = withoutRelay(network);
+        network.run(200 * SECOND);
+        List<SimulatedHost> restarted = List.of(office.members.get(HARD), office.members.get(HARD + 1),
+                office.members.get(OTHER_HARD));
+
+        restarted.forEach(SimulatedHost::replaceNode);
+        network.run(5 * SECOND);
+
+        List<Long> nanos = office.connectNanos(
+                restarted.stream().map(host -> new Office.Pair(office.members.get(EASY), host)).toList(), 70 * SECOND)
+                .stream().sorted().toList();
+        SuccessRate.assertMostly(80, () -> {
+            assertThat(nanos.get(1)).as("the median").isLessThan(15 * SECOND);
+            assertThat(nanos.getLast()).as("the longest time").isLessThan(60 * SECOND);
+        });
+    }
+
     private static void assertConnect(Office office, Office.Pair... pairs) {
         List<Long> nanos = office.connectNanos(List.of(pairs), 70 * SECOND);
-        SuccessRate.assertMostly(90, () -> assertThat(nanos).allMatch(one -> one < 70 * SECOND));
+        SuccessRate.assertMostly(80, () -> assertThat(nanos).allMatch(one -> one < 15 * SECOND));
     }
 
     @ParameterizedTest

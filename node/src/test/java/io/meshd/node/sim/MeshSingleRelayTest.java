@@ -33,11 +33,11 @@ class MeshSingleRelayTest {
         Office office = new Office(network, HOSTS,
                 site -> site % 3 == 2 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE).fill();
         network.run(5 * 60 * SECOND);
-        long before = office.members.stream().mapToLong(SimulatedHost::bytes).sum();
+        long before = bytes(office);
 
         network.run(5 * 60 * SECOND);
 
-        long bytes = office.members.stream().mapToLong(SimulatedHost::bytes).sum() - before;
+        long bytes = bytes(office) - before;
         assertThat(bytes * 288 / 1e6 / office.members.size()).as("MB a day").isLessThan(25);
         assertThat(network.firstDoubt()).isNull();
         assertThat(office.connectNanos(office.unconnected().subList(0, 6), 30 * SECOND))
@@ -104,6 +104,27 @@ class MeshSingleRelayTest {
                 30 * SECOND)).allMatch(nanos -> nanos < 10 * SECOND);
     }
 
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void theStandbyRelayReachesIdleConeHostsThoughItsRouterMovesNewFlows(long seed) {
+        SimulatedNetwork network = new SimulatedNetwork(seed);
+        Office office = new Office(network, 32, site -> site == 1 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE);
+        office.found();
+        office.members.subList(0, 15).forEach(office::join);
+        network.run(60 * SECOND);
+        Objects.requireNonNull(office.administrator.segment().gateway).movePorts();
+        List<SimulatedHost> late = office.members.subList(15, 30);
+
+        late.forEach(office::join);
+
+        network.await(3 * 60 * SECOND, "direct paths", () -> late.stream()
+                .allMatch(host -> office.administrator.view(host).pathClass().compareTo(PathClass.RELAY) < 0));
+        network.run(5 * 60 * SECOND);
+        office.relay.crash();
+        assertThat(office.connectNanos(late.stream().map(host -> new Office.Pair(office.members.get(4), host)).toList(),
+                30 * SECOND)).allMatch(nanos -> nanos < 10 * SECOND);
+    }
+
     /** Each of them could find every member behind a cone NAT by a search, but keeps only eight sockets. */
     @Test
     void idleMembersThatKnowTheirSymmetricNatDoNotSearchWithoutEnd() {
@@ -114,10 +135,19 @@ class MeshSingleRelayTest {
         network.run(5 * 60 * SECOND);
         long before = searches(office);
 
+        // By then, the sessions that the joins opened have expired.
+        network.run(6 * 60 * SECOND);
+        long bytesBefore = bytes(office);
         network.run(5 * 60 * SECOND);
 
         assertThat(before).isLessThan(50);
         assertThat(searches(office) - before).isLessThan(5);
+                .map(h -> h.name + "=" + (h.bytes() - b.get(office.members.indexOf(h))) * 288 / 1000000).toList());
+        assertThat((bytes(office) - bytesBefore) * 288 / 1e6 / office.members.size()).as("MB a day").isLessThan(25);
+    }
+
+    private static long bytes(Office office) {
+        return office.members.stream().mapToLong(SimulatedHost::bytes).sum();
     }
 
     private static long searches(Office office) {
