@@ -64,6 +64,12 @@ public final class Signalling {
     static final long ROUND_IDLE_NANOS = 300 * SECONDS;
     /** Longest time between rounds while a standby relay waits for its turn to search for the peer's port. */
     static final long ROUND_STANDBY_NANOS = 30 * SECONDS;
+    /**
+     * After this many failed rounds for a peer that this node can do without, the rounds pause. Each signal makes its
+     * receiver want a session, so two such peers would otherwise signal each other without end.
+     */
+    private static final int DISPENSABLE_ROUNDS_MAX = 4;
+    private static final long DISPENSABLE_PAUSE_NANOS = 1_800 * SECONDS;
     /** The shortest time between two rounds. */
     static final long ROUND_LEAST_NANOS = SECONDS;
     /** A port search is requested with the round that follows this many failed ones. Further rounds rarely succeed. */
@@ -446,6 +452,7 @@ public final class Signalling {
         boolean hasSession = context.hasSession(peer);
         boolean isWanted = context.isWanted(peer);
         if (peerPaths == null || peerPaths.hasDirectPath() || (!hasSession && !isWanted)) {
+            state.dispensableRounds = hasSession ? 0 : state.dispensableRounds;
             state.end();
             return;
         }
@@ -456,13 +463,19 @@ public final class Signalling {
             state.end();
             return;
         }
+        boolean isDispensable = peerPaths.isDispensable(nowNanos) && !context.isNeededForRelaying(peer);
+        if (!isDispensable || PathTimings.since(state.calledNanos, nowNanos) > DISPENSABLE_PAUSE_NANOS) {
+            state.dispensableRounds = 0;
+        } else if (++state.dispensableRounds >= DISPENSABLE_ROUNDS_MAX) {
+            state.end();
+            return;
+        }
         send(nowNanos, peer, state, peerPaths, out);
         // A NAT may have moved this host to another port since somebody last saw it. If so, the answers start the next
         // round early.
         paths.askObservedEndpoint(nowNanos);
 
-        if (isWanted && state.rounds >= ROUNDS_BEFORE_SEARCH
-                && (!peerPaths.isDispensable(nowNanos) || context.isNeededForRelaying(peer))) {
+        if (isWanted && state.rounds >= ROUNDS_BEFORE_SEARCH && !isDispensable) {
             search.want(nowNanos + SEARCH_GRACE_NANOS, peer);
         }
         long longestNanos = search.isPendingForStandby(nowNanos, peer)

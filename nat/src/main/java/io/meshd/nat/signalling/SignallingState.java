@@ -15,6 +15,9 @@ final class SignallingState {
     /** Rounds since this node began to signal. */
     int rounds;
 
+    /** Rounds in a row for an idle peer that this node can do without. {@link #end} does not reset it. */
+    int dispensableRounds;
+
     /** Whether the last round was one of the slow ones in a crowd. */
     boolean isSparing;
 

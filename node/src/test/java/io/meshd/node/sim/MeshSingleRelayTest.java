@@ -142,7 +142,6 @@ class MeshSingleRelayTest {
 
         assertThat(before).isLessThan(50);
         assertThat(searches(office) - before).isLessThan(5);
-                .map(h -> h.name + "=" + (h.bytes() - b.get(office.members.indexOf(h))) * 288 / 1000000).toList());
         assertThat((bytes(office) - bytesBefore) * 288 / 1e6 / office.members.size()).as("MB a day").isLessThan(25);
     }
 
