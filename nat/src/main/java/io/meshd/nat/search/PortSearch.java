@@ -383,6 +383,7 @@ public final class PortSearch {
             // A successful search is refunded, because a laptop without a relay needs one each time it wakes.
             // Beside a marked relay it counts, but another may follow soon: a router that restarts loses the path.
             if (current.isCounted && peerPaths != null && worksAt(peerPaths, current.outside)) {
+                source.succeeded(current);
                 if (needsDirectPath || context.offersStandby()) {
                     budget.refund(nowNanos, current.peer, current.outside);
                 } else {

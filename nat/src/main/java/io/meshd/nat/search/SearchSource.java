@@ -13,7 +13,7 @@ import java.util.random.RandomGenerator;
  * Chooses the port from which the easy side of a search sends.
  *
  * <p>If two hosts behind a Linux router use the same port, the router may give all new flows of one host another
- * outside port, while its old flows keep theirs. Nobody sees that port, so all searches from the main port fail. The
+ * outside port, while its old flows keep theirs. An unsolicited packet can have the same effect. Nobody sees that port, so all searches from the main port fail. The
  * router does keep a port that no other host uses. The main port is tried first, because its paths survive a restart of
  * the daemon.
  */
@@ -22,6 +22,8 @@ final class SearchSource {
     private final SignallingContext context;
     private final RandomGenerator random;
     private boolean avoidsMainPort;
+    /** Whether the last search from another socket has succeeded. Then one failure is no reason to return. */
+    private boolean hasOtherPortWorked;
 
     SearchSource(Paths paths, SignallingContext context, RandomGenerator random) {
         this.paths = paths;
@@ -37,12 +39,22 @@ final class SearchSource {
         }
     }
 
-    /** Notes that a search has found nothing. Returns whether the next one will not use the main port for that reason. */
+    void succeeded(Search ended) {
+        hasOtherPortWorked |= ended.source() != null;
+    }
+
+    /** Notes that a search has found nothing. Returns whether the main port is given up for that reason. */
     boolean failed(Search ended) {
         if (ended.role != SearchRole.EASY) {
             return false;
         }
-        avoidsMainPort = ended.source() == null && keptEndpoint().isPresent() && hasNeighbour(ended.peer);
+        if (ended.source() != null) {
+            avoidsMainPort = hasOtherPortWorked;
+            hasOtherPortWorked = false;
+            return false;
+        }
+        // A standby relay needs many searches, so it also allows for the rarer causes.
+        avoidsMainPort = keptEndpoint().isPresent() && (context.offersStandby() || hasNeighbour(ended.peer));
         return avoidsMainPort;
     }
 

@@ -82,14 +82,14 @@ class MeshSingleRelayTest {
         });
     }
 
-    /** Linux does that after two hosts behind it have sent from the same port to the same address. */
+    /** Linux does that after a collision with another flow, which need not be that of a member. */
     @ParameterizedTest
     @MethodSource("seeds")
     void theStandbyRelayFindsAllMembersThoughItsRouterMovesNewFlows(long seed) {
         SimulatedNetwork network = new SimulatedNetwork(seed);
         Office office = new Office(network, 28, site -> site >= 4 ? NatBoxBehaviour.SYMMETRIC_RANDOM : Office.CONE);
         office.found();
-        office.members.subList(0, 15).forEach(office::join);
+        office.members.subList(3, 15).forEach(office::join);
         network.run(60 * SECOND);
         Objects.requireNonNull(office.administrator.segment().gateway).movePorts();
         List<SimulatedHost> hard = office.members.subList(15, 26);
