@@ -140,6 +140,24 @@ final class OfficeWarningsTest {
         });
     }
 
+    @Test
+    void aPairWithoutAPathIsToldThatTheMarkedRelayIsLost() {
+        Simulation.run("office-lost-relay", 1, network -> {
+            Office office = new Office(network, 10, _ -> NatBoxBehaviour.SYMMETRIC_RANDOM).fill();
+            network.run(MINUTE);
+            SimulatedHost from = office.members.get(3);
+
+            office.relay.crash();
+            for (int second = 0; second < 30; second++) {
+                from.send(office.administrator);
+                network.run(SECOND);
+            }
+
+            assertThat(complaints(from)).filteredOn(one -> one.startsWith("pc0: ")).singleElement().asString()
+                    .contains("No marked relay is reached (relay).");
+        });
+    }
+
     /** Idle members give up their places on the relay when the mesh outgrows them. */
     @Test
     void anOfficeThatOutgrowsItsRelayHasNoComplaintsAndServesNewcomers() {

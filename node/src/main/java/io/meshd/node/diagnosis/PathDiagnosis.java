@@ -210,7 +210,7 @@ public final class PathDiagnosis {
         Reason direct = notDirect(nowNanos, peer, paths);
         return peer.isPresent() && neighbours.all().stream().anyMatch(other -> other != peer && other.isPresent())
                 ? withRelay(nowNanos, peer, direct)
-                : direct;
+                : relayDiagnosis.withLostMarked(nowNanos, peer, direct);
     }
 
     private static Verdict stock(long nowNanos, Neighbour peer) {

@@ -74,7 +74,8 @@ final class RelayDiagnosis {
 
     /** Explains why no relay is used for the peer. */
     Reason none(long nowNanos, Neighbour peer) {
-        Reason reason = ofRelays(nowNanos, peer);
+        Reason found = ofRelays(nowNanos, peer);
+        Reason reason = found.cause() == Cause.RELAY_REFUSES ? withLostMarked(nowNanos, peer, found) : found;
         List<Neighbour> unwilling = neighbours.all().stream()
                 .filter(other -> other != peer && other.grant().isFallbackRelay()
                         && isReached(nowNanos, other) && !other.hasCapability(Capability.RELAY))
@@ -83,6 +84,17 @@ final class RelayDiagnosis {
                 ? reason
                 : new Reason(reason.cause(), reason.because() + " This host reaches " + names(unwilling)
                         + ", but relay.serve is false there.", reason.remedy());
+    }
+
+    /** Puts first that the marked relays are lost, if they are, because their return would help. */
+    Reason withLostMarked(long nowNanos, Neighbour peer, Reason reason) {
+        List<Neighbour> marked = relays(peer).stream().filter(one -> one.grant().relayCapable()).toList();
+        return !areMarkedLost(nowNanos, peer)
+                ? reason
+                : new Reason(reason.cause(), "No marked relay is reached (" + names(marked) + "). " + reason.because(),
+                        "See `meshd why " + marked.getFirst().name() + "`."
+                                + (reason.remedy() == null ? "" : " " + reason.remedy()),
+                        reason.distrust());
     }
 
     private Reason ofRelays(long nowNanos, Neighbour peer) {
