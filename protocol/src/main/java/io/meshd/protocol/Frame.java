@@ -124,11 +124,12 @@ public sealed interface Frame {
      *
      * @param peer       the far end
      * @param isFallback whether the sender has not marked the receiver as a relay
+     * @param isIdle     whether no packets of the sender's host need the channel, so that it may yield to another one
      */
-    record RelayOpen(PublicKey peer, boolean isFallback) implements Frame {
+    record RelayOpen(PublicKey peer, boolean isFallback, boolean isIdle) implements Frame {
         /** The request to a marked relay. */
         public RelayOpen(PublicKey peer) {
-            this(peer, false);
+            this(peer, false, false);
         }
     }
 

@@ -212,7 +212,8 @@ public final class FrameCodec {
                 require(isPieceIndex(index, count) && piece.length() > 0, "no piece: " + index + " of " + count);
                 writer.i32(messageId).u8(index).u8(count).u16(requireU16(piece.length())).bytes(piece);
             }
-            case Frame.RelayOpen(var peer, var isFallback) -> writer.array(peer.bytes()).u8(isFallback ? 1 : 0);
+            case Frame.RelayOpen(var peer, var isFallback, var isIdle) ->
+                writer.array(peer.bytes()).u8((isFallback ? 1 : 0) | (isIdle ? 2 : 0));
             case Frame.RelayChannel(var channel, var peer) -> {
                 require(RelayHeader.isChannel(channel), "no channel: " + channel);
                 writer.i32(channel).array(peer.bytes());
@@ -524,7 +525,8 @@ public final class FrameCodec {
 
     private static @Nullable Frame readRelayOpen(WireReader body) {
         PublicKey peer = readKey(body);
-        return peer == null ? null : new Frame.RelayOpen(peer, body.remaining() > 0 && (body.u8() & 1) != 0);
+        int flags = body.remaining() > 0 ? body.u8() : 0;
+        return peer == null ? null : new Frame.RelayOpen(peer, (flags & 1) != 0, (flags & 2) != 0);
     }
 
     private static @Nullable Frame readRelayChannel(WireReader body) {

@@ -109,7 +109,8 @@ class FrameCodecTest {
         PublicKey peer = Identity.ofSeed(new byte[32]).publicKey();
         String key = HexFormat.of().formatHex(peer.bytes());
         assertBytes(new Frame.RelayOpen(peer), "10092100" + key + "00");
-        assertBytes(new Frame.RelayOpen(peer, true), "10092100" + key + "01");
+        assertBytes(new Frame.RelayOpen(peer, true, false), "10092100" + key + "01");
+        assertBytes(new Frame.RelayOpen(peer, false, true), "10092100" + key + "02");
         assertThat(decode(HexFormat.of().parseHex("10092000" + key))).as("from a version without the flags")
                 .isEqualTo(new Decoded.Message<>(List.of(new Frame.RelayOpen(peer))));
         assertBytes(new Frame.RelayChannel(0x01020304, peer), "100a2400" + "04030201" + key);

@@ -102,7 +102,7 @@ public final class Samples {
             case 4 -> LeaveStatement.sign(Identity.generate(random), random.nextLong());
             case 5 -> new Frame.PathProbe(random.nextLong());
             case 6 -> new Frame.PathProbeReply(random.nextLong(), random.nextInt(3) == 0 ? null : endpoint(random));
-            case 7 -> new Frame.RelayOpen(key(random), random.nextBoolean());
+            case 7 -> new Frame.RelayOpen(key(random), random.nextBoolean(), random.nextBoolean());
             case 8 -> new Frame.RelayChannel(channel(random), key(random));
             case 9 -> new Frame.RelayedMessage(random.nextBoolean(), channel(random), message(random));
             case 10 -> random.nextBoolean()

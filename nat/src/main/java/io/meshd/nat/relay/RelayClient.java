@@ -480,7 +480,9 @@ public final class RelayClient {
             note(nowNanos, clientChannel, "asking a relay");
         }
         asked++;
-        out.send(clientChannel.relay, new Frame.RelayOpen(clientChannel.peer, isFallback(clientChannel)));
+        PeerPaths peerPaths = paths.find(clientChannel.peer);
+        out.send(clientChannel.relay, new Frame.RelayOpen(clientChannel.peer, isFallback(clientChannel),
+                peerPaths != null && peerPaths.isSparing(nowNanos)));
     }
 
     private boolean isReady(ClientChannel clientChannel, long nowNanos) {

@@ -10,6 +10,7 @@ import io.meshd.protocol.time.TokenBucket;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The caller passes on only frames that arrived in a session with a trusted peer on a direct path. A channel ends
  * with the session, the direct path or the trust of either end, or when it was idle for a long time. The number of
- * peers, the channels of each peer and its requests a second are limited.
+ * peers, the channels of each peer and its requests a second are limited. Idle peers give up their places to
+ * peers with packets.
  */
 public final class RelayServer {
     /** Most channels of one peer. A peer that needs more can use another relay. */
@@ -155,7 +157,7 @@ public final class RelayServer {
         boolean isWilling = serves && (servesFallback || !request.isFallback());
         ServedChannel known = find(from, to);
         if (known != null && isWilling) {
-            known.requested(from, request.isFallback());
+            known.requested(from, request);
             known.used(nowNanos);
             out.send(from, new Frame.RelayChannel(known.channel(), to));
             return;
@@ -163,6 +165,9 @@ public final class RelayServer {
         RelayReason refusal = requester(from).isRefusedBy(to, nowNanos)
                 ? RelayReason.REFUSED
                 : isWilling ? refusal(from, to, relayReachability) : RelayReason.NOT_SERVING;
+        while (refusal == RelayReason.QUOTA && !request.isIdle() && dropIdlePeer(from, to, out)) {
+            refusal = refusal(from, to, relayReachability);
+        }
         if (refusal != null) {
             refused++;
             if (refusal == RelayReason.QUOTA && !request.isFallback() && peersMax > 0 && !isFull(from) && !isFull(to)) {
@@ -172,7 +177,7 @@ public final class RelayServer {
             return;
         }
         ServedChannel servedChannel = new ServedChannel(freeChannel(), from, to, nowNanos);
-        servedChannel.requested(from, request.isFallback());
+        servedChannel.requested(from, request);
         servedChannel.heedMarks(heedsMarks);
         byChannel.put(servedChannel.channel(), servedChannel);
         subscriber(from).channels.put(to, servedChannel);
@@ -183,6 +188,20 @@ public final class RelayServer {
         // The far end is told first, because the opener may send data as soon as it has its answer.
         out.send(to, new Frame.RelayChannel(servedChannel.channel(), from));
         out.send(from, new Frame.RelayChannel(servedChannel.channel(), to));
+    }
+
+    /** Frees the place of a third peer whose channels are all idle, if that helps these two. Says whether it did. */
+    private boolean dropIdlePeer(PublicKey from, PublicKey to, Outbox out) {
+        List<ServedChannel> idle = subscribers.entrySet().stream()
+                .filter(one -> !one.getKey().equals(from) && !one.getKey().equals(to))
+                .map(one -> List.copyOf(one.getValue().channels.values()))
+                .filter(channels -> channels.stream().allMatch(ServedChannel::isIdle))
+                .min(Comparator.comparingInt(List::size)).orElse(List.of());
+        if (idle.isEmpty() || isFull(from) || isFull(to)) {
+            return false;
+        }
+        idle.forEach(channel -> end(channel, null, RelayReason.GONE, out));
+        return true;
     }
 
     private boolean mayAsk(long nowNanos, PublicKey from) {

@@ -1,6 +1,7 @@
 package io.meshd.nat.relay;
 
 import io.meshd.identity.PublicKey;
+import io.meshd.protocol.Frame;
 
 /** A channel between two peers for which this node is the relay. Any thread may call {@link #used}. */
 public final class ServedChannel {
@@ -14,6 +15,8 @@ public final class ServedChannel {
     private volatile boolean isMarkedByFirst;
     private volatile boolean isMarkedBySecond;
     private volatile boolean heedsMarks = true;
+    private boolean isNeededByFirst;
+    private boolean isNeededBySecond;
 
     ServedChannel(int channel, PublicKey first, PublicKey second, long nowNanos) {
         this.channel = channel;
@@ -38,12 +41,19 @@ public final class ServedChannel {
     }
 
     /** Notes how an end has last requested the channel. */
-    void requested(PublicKey end, boolean isFallback) {
+    void requested(PublicKey end, Frame.RelayOpen request) {
         if (end.equals(first)) {
-            isMarkedByFirst = !isFallback;
+            isMarkedByFirst = !request.isFallback();
+            isNeededByFirst = !request.isIdle();
         } else {
-            isMarkedBySecond = !isFallback;
+            isMarkedBySecond = !request.isFallback();
+            isNeededBySecond = !request.isIdle();
         }
+    }
+
+    /** Whether no end has packets for this channel, by its last request. */
+    boolean isIdle() {
+        return !isNeededByFirst && !isNeededBySecond;
     }
 
     /** Sets whether an end's word makes this node a marked relay. */

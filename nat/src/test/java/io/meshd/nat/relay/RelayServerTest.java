@@ -65,6 +65,20 @@ class RelayServerTest {
     }
 
     @Test
+    void idlePeersGiveTheirPlacesOnlyToPeersWithPackets() {
+        server.serve(true, 4, out);
+        opened(1, 2);
+        server.open(now, key(3), new Frame.RelayOpen(key(4), false, true), RelayReachability.DIRECT, out);
+
+        server.open(now, key(5), new Frame.RelayOpen(key(6), false, true), RelayReachability.DIRECT, out);
+        assertThat(server.channels()).extracting(ServedChannel::first).containsExactly(key(1), key(3));
+
+        opened(5, 6);
+        assertThat(server.channels()).extracting(ServedChannel::first).containsExactly(key(1), key(5));
+        assertRefused(key(3), key(4), RelayReachability.DIRECT, RelayReason.QUOTA);
+    }
+
+    @Test
     void refusesWithTheReason() {
         assertRefused(key(1), key(2), RelayReachability.DIRECT, RelayReason.NOT_SERVING);
         server.serve(true, 4, out);

@@ -157,7 +157,7 @@ final class HostileRelay extends TunnelOutbox {
         witness.accept(new Received(from, frame));
         switch (frame) {
             case Frame.PathProbe(long token) -> say(from, new Frame.PathProbeReply(token, null));
-            case Frame.RelayOpen(PublicKey peer, boolean _) -> {
+            case Frame.RelayOpen(PublicKey peer, boolean _, boolean _) -> {
                 received.add(new Received(from, frame));
                 SimulatedHost far = hosts.get(peer);
                 if (far != null) {
