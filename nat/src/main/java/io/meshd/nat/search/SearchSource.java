@@ -13,9 +13,9 @@ import java.util.random.RandomGenerator;
  * Chooses the port from which the easy side of a search sends.
  *
  * <p>If two hosts behind a Linux router use the same port, the router may give all new flows of one host another
- * outside port, while its old flows keep theirs. An unsolicited packet can have the same effect. Nobody sees that port, so all searches from the main port fail. The
- * router does keep a port that no other host uses. The main port is tried first, because its paths survive a restart of
- * the daemon.
+ * outside port, while its old flows keep theirs. An unsolicited packet can have the same effect. Nobody sees that port,
+ * so all searches from the main port fail. The router does keep a port that no other host uses. The main port is tried
+ * first, because its paths survive a restart of the daemon.
  */
 final class SearchSource {
     private final Paths paths;
