@@ -141,6 +141,25 @@ final class OfficeWarningsTest {
     }
 
     @Test
+    void theNatsAreNotBlamedWhenARelayedPeerGoesOffline() {
+        Simulation.run("office-offline", 1, network -> {
+            Office office = new Office(network, 10, _ -> NatBoxBehaviour.SYMMETRIC_RANDOM).fill();
+            network.run(MINUTE);
+            SimulatedHost from = office.members.get(3);
+            SimulatedHost laptop = office.members.getFirst();
+
+            laptop.crash();
+            for (int second = 0; second < 45; second++) {
+                from.send(laptop);
+                network.run(SECOND);
+            }
+
+            assertThat(from.hasSession(laptop)).isTrue();
+            assertThat(complaints(from)).singleElement().asString().contains("probably offline").doesNotContain("NAT");
+        });
+    }
+
+    @Test
     void aPairWithoutAPathIsToldThatTheMarkedRelayIsLost() {
         Simulation.run("office-lost-relay", 1, network -> {
             Office office = new Office(network, 10, _ -> NatBoxBehaviour.SYMMETRIC_RANDOM).fill();

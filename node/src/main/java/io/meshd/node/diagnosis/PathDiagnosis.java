@@ -27,6 +27,7 @@ import io.meshd.protocol.time.Deadlines;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -61,6 +62,9 @@ public final class PathDiagnosis {
     private static final int ADDRESSES_SHOWN_MAX = 3;
     private static final String BOTH_HARD = "Both NATs use another port for each destination, which usually prevents a "
             + "direct path.";
+    private static final Reason OFFLINE = new Reason(Cause.GONE,
+            "No host of the mesh can reach it. It is probably offline.",
+            "Check that the host is online, that meshd runs there, and that its network allows UDP.");
     private static final Reason LOOKING = new Reason(Cause.TRYING, "meshd is looking for a direct path.");
     private static final Reason NO_PACKETS = new Reason(Cause.IDLE,
             "No packets are sent to it. The first one opens a session.");
@@ -167,7 +171,7 @@ public final class PathDiagnosis {
             case DIRECT -> direct(nowNanos, peer, paths, Cause.DIRECT);
             case SIGNALING_THEN_DIRECT -> direct(nowNanos, peer, paths, Cause.PUNCHED);
             case RELAY -> notDirect(nowNanos, peer, paths).after(byRelay(nowNanos, peer, paths));
-            case NONE -> withoutPath(nowNanos, peer, paths)
+            case NONE -> withoutPath(nowNanos, peer, paths, state)
                     .after(peer.name() + " has a session, but no path to it works now.");
         };
     }
@@ -206,11 +210,17 @@ public final class PathDiagnosis {
     }
 
     /** If the peer runs, a relay would help as well as a direct path. */
-    private Reason withoutPath(long nowNanos, Neighbour peer, PeerPaths paths) {
+    private Reason withoutPath(long nowNanos, Neighbour peer, PeerPaths paths, MemberState state) {
         Reason direct = notDirect(nowNanos, peer, paths);
-        return peer.isPresent() && neighbours.all().stream().anyMatch(other -> other != peer && other.isPresent())
-                ? withRelay(nowNanos, peer, direct)
-                : relayDiagnosis.withLostMarked(nowNanos, peer, direct);
+        boolean areOthersPresent = neighbours.all().stream().anyMatch(other -> other != peer && other.isPresent());
+        if (peer.isPresent() && areOthersPresent) {
+            return withRelay(nowNanos, peer, direct);
+        }
+        // The NATs explain why the peer was relayed, but not why it has stopped answering.
+        boolean isGone = state == MemberState.DEAD && areOthersPresent && !relayDiagnosis.areMarkedLost(nowNanos, peer)
+                && !relayDiagnosis.isUnknownToSome(paths.peer())
+                && EnumSet.of(Cause.NO_ANSWER, Cause.HARD_NAT, Cause.HARD_NATS).contains(direct.cause());
+        return isGone ? OFFLINE : relayDiagnosis.withLostMarked(nowNanos, peer, direct);
     }
 
     private static Verdict stock(long nowNanos, Neighbour peer) {
@@ -452,8 +462,7 @@ public final class PathDiagnosis {
         // If this node is the only one that could reach it, the peer may be alive but not trust this node.
         if (state == MemberState.DEAD && !relayDiagnosis.isUnknownToSome(paths.peer())) {
             return isAnyDirect(nowNanos)
-                    ? new Reason(Cause.GONE, "No host of the mesh can reach it. It is probably offline.",
-                            "Check that the host is online, that meshd runs there, and that its network allows UDP.")
+                    ? OFFLINE
                     : new Reason(Cause.GONE, "It no longer answers, and no other peer is reached.",
                             "Check that both hosts are online, that meshd runs on " + peer.name()
                                     + ", and that both networks allow UDP. In one Wi-Fi, also check for client isolation.");
