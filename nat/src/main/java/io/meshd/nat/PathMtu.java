@@ -47,6 +47,9 @@ final class PathMtu {
     private static final int SILENT_SEARCHES = 3;
     private static final long SILENT_PAUSE_NANOS = 3 * SECOND_NANOS;
 
+    /** The first search that finds a limit is repeated after this time, because a busy peer may have dropped probes. */
+    private static final long SECOND_SEARCH_NANOS = 20 * SECOND_NANOS;
+
     private final List<Trial> trials = new ArrayList<>();
     private int cap = BASE_BYTES;
     private int low = BASE_BYTES;
@@ -54,6 +57,7 @@ final class PathMtu {
     private boolean isAssumed = true;
     private boolean isSearching;
     private int silentSearches;
+    private boolean hasSearchedAgain;
     private long foundNanos = Deadlines.NEVER;
     private long confirmedNanos = Deadlines.NEVER;
 
@@ -88,6 +92,7 @@ final class PathMtu {
         isSearching = false;
         isAssumed = true;
         silentSearches = 0;
+        hasSearchedAgain = false;
         low = BASE_BYTES;
         foundNanos = Deadlines.NEVER;
         confirmedNanos = Deadlines.NEVER;
@@ -103,6 +108,7 @@ final class PathMtu {
         if (foundNanos == Deadlines.NEVER) {
             low = BASE_BYTES;
         } else {
+            hasSearchedAgain = true;
             foundNanos = nowNanos - RAISE_NANOS;
             confirmedNanos = nowNanos - CONFIRM_NANOS;
         }
@@ -122,9 +128,16 @@ final class PathMtu {
             long raise = low < cap ? foundNanos + RAISE_NANOS : Deadlines.NEVER;
             next = Deadlines.earlier(raise, confirmedNanos + CONFIRM_NANOS);
         }
+        if (trials.isEmpty() && isLimitUnconfirmed()) {
+            next = Deadlines.earlier(next, foundNanos + SECOND_SEARCH_NANOS);
+        }
         return trials.isEmpty() && wasSilent(isActive)
                 ? Deadlines.earlier(next, foundNanos + silentPauseNanos())
                 : next;
+    }
+
+    private boolean isLimitUnconfirmed() {
+        return !hasSearchedAgain && low > BASE_BYTES && low < cap;
     }
 
     private boolean wasSilent(boolean isActive) {
@@ -182,7 +195,9 @@ final class PathMtu {
         } else if (isActive && Deadlines.isDue(confirmedNanos + CONFIRM_NANOS, nowNanos)) {
             isSearching = false;
             trials.add(new Trial(low));
-        } else if (isActive && low < cap && Deadlines.isDue(foundNanos + RAISE_NANOS, nowNanos)) {
+        } else if ((isActive && low < cap && Deadlines.isDue(foundNanos + RAISE_NANOS, nowNanos))
+                || (isLimitUnconfirmed() && Deadlines.isDue(foundNanos + SECOND_SEARCH_NANOS, nowNanos))) {
+            hasSearchedAgain = true;
             search(cap);
         }
     }

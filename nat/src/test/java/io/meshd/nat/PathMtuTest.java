@@ -71,6 +71,18 @@ class PathMtuTest {
     }
 
     @Test
+    void aLimitThatABusyPeerHasCausedIsCorrectedAlsoWhileIdle() {
+        active = false;
+        carried = 1_270;
+        run(2 * SECONDS);
+
+        carried = 1_420;
+        run(25 * SECONDS);
+
+        assertThat(mtu.bytes(largest)).isEqualTo(1_420);
+    }
+
+    @Test
     void peerThatWasSilentAtFirstIsAskedAgainAlsoWhileIdle() {
         active = false;
         loss = 1;
