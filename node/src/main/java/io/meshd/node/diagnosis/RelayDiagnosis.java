@@ -75,7 +75,9 @@ final class RelayDiagnosis {
     /** Explains why no relay is used for the peer. */
     Reason none(long nowNanos, Neighbour peer) {
         Reason found = ofRelays(nowNanos, peer);
-        Reason reason = found.cause() == Cause.RELAY_REFUSES ? withLostMarked(nowNanos, peer, found) : found;
+        Reason reason = found.cause() == Cause.RELAY_REFUSES || found.cause() == Cause.NO_ANSWER
+                ? withLostMarked(nowNanos, peer, found)
+                : found;
         List<Neighbour> unwilling = neighbours.all().stream()
                 .filter(other -> other != peer && other.grant().isFallbackRelay()
                         && isReached(nowNanos, other) && !other.hasCapability(Capability.RELAY))
