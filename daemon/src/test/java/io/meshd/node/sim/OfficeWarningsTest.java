@@ -9,6 +9,7 @@ import io.meshd.daemon.report.StatusWarnings;
 import io.meshd.daemon.report.WhyReportBuilder;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.RelaySettings;
+import io.meshd.node.RelaySettings;
 import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
 import java.time.Instant;
@@ -174,6 +175,19 @@ final class OfficeWarningsTest {
 
             assertThat(complaints(from)).filteredOn(one -> one.startsWith("pc0: ")).singleElement().asString()
                     .contains("No marked relay is reached (relay).");
+        });
+    }
+
+    @Test
+    void aFirstPacketGetsAPlaceOnARelayThatIdlePeersFill() {
+        Simulation.run("office-full-relay", 1, network -> {
+            Office office = new Office(network, 21, _ -> NatBoxBehaviour.SYMMETRIC_RANDOM);
+            office.relay.relaying(new RelaySettings(true, true, 8, 0, null, null, 0, true));
+            office.fill();
+            network.run(6 * MINUTE);
+
+            assertThat(office.connectNanos(office.unconnected().subList(0, 4), 30 * SECOND))
+                    .allMatch(nanos -> nanos < SECOND);
         });
     }
 

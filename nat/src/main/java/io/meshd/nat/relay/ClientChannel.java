@@ -35,6 +35,8 @@ final class ClientChannel {
     /** When to ask the relay next: again, to keep the channel open, or after a refusal. */
     long nextNanos = Deadlines.NEVER;
     int tries;
+    /** Whether the last request said that no packets need the channel. */
+    boolean wasAskedAsIdle;
     /** Why the relay last refused or ended the channel; null if it gave no reason. */
     @Nullable
     RelayReason reason;
@@ -55,6 +57,15 @@ final class ClientChannel {
         askedNanos = nowNanos;
         nextNanos = nowNanos + pauseNanos();
         tries++;
+    }
+
+    /** Makes the next request due at once if the last one was for an idle peer, because the relay ranks those last. */
+    void needed(long nowNanos) {
+        if (wasAskedAsIdle) {
+            wasAskedAsIdle = false;
+            tries = 0;
+            nextNanos = isKeptHere ? nowNanos : nextNanos;
+        }
     }
 
     void opened(long nowNanos, int newChannel) {

@@ -68,7 +68,7 @@ public final class RelayClient {
     private static final long ASK_AGAIN_NANOS = 1_000_000_000L;
     /** Pause after a relay was full. It may have room soon. */
     private static final long QUOTA_PAUSE_NANOS = 10_000_000_000L;
-    /** The same while somebody waits for a session in a crowd. Repeated refusals make the pause longer. */
+    /** The same while somebody waits for a session in a crowd. Repeated refusals lengthen it to the usual one. */
     private static final long AWAITED_QUOTA_PAUSE_NANOS = 2_000_000_000L;
     /** Pause after a refusal that only an operator can change. */
     private static final long POLICY_PAUSE_NANOS = 60_000_000_000L;
@@ -291,6 +291,8 @@ public final class RelayClient {
         end(nowNanos, clientChannel, pauseNanos(frame.reason(), isAwaited), out);
         if (isFallback(clientChannel) && frame.reason() == RelayReason.UNREACHABLE) {
             clientChannel.nextNanos = Deadlines.earlier(clientChannel.nextNanos, nowNanos + FALLBACK_PAUSE_NANOS_MAX);
+        } else if (isAwaited && frame.reason() == RelayReason.QUOTA) {
+            clientChannel.nextNanos = Deadlines.earlier(clientChannel.nextNanos, nowNanos + QUOTA_PAUSE_NANOS);
         }
     }
 
@@ -459,6 +461,9 @@ public final class RelayClient {
                     && !isUntrusted(clientChannel)) {
                 need.channels.remove(clientChannel.relay);
             } else if (need.isWanted() && relayState == RelayState.USABLE) {
+                if (!isIdle(nowNanos, need.peer)) {
+                    clientChannel.needed(nowNanos);
+                }
                 if (clientChannel.isKeptHere && clientChannel.state != ClientChannel.State.REFUSED
                         && Deadlines.isDue(clientChannel.nextNanos, nowNanos)) {
                     ask(nowNanos, clientChannel, out);
@@ -480,9 +485,14 @@ public final class RelayClient {
             note(nowNanos, clientChannel, "asking a relay");
         }
         asked++;
-        PeerPaths peerPaths = paths.find(clientChannel.peer);
-        out.send(clientChannel.relay, new Frame.RelayOpen(clientChannel.peer, isFallback(clientChannel),
-                peerPaths != null && peerPaths.isSparing(nowNanos)));
+        clientChannel.wasAskedAsIdle = isIdle(nowNanos, clientChannel.peer);
+        out.send(clientChannel.relay,
+                new Frame.RelayOpen(clientChannel.peer, isFallback(clientChannel), clientChannel.wasAskedAsIdle));
+    }
+
+    private boolean isIdle(long nowNanos, PublicKey peer) {
+        PeerPaths peerPaths = paths.find(peer);
+        return peerPaths != null && peerPaths.isSparing(nowNanos);
     }
 
     private boolean isReady(ClientChannel clientChannel, long nowNanos) {

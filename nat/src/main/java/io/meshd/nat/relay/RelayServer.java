@@ -157,7 +157,7 @@ public final class RelayServer {
         boolean isWilling = serves && (servesFallback || !request.isFallback());
         ServedChannel known = find(from, to);
         if (known != null && isWilling) {
-            known.requested(from, request);
+            known.requested(nowNanos, from, request);
             known.used(nowNanos);
             out.send(from, new Frame.RelayChannel(known.channel(), to));
             return;
@@ -165,19 +165,20 @@ public final class RelayServer {
         RelayReason refusal = requester(from).isRefusedBy(to, nowNanos)
                 ? RelayReason.REFUSED
                 : isWilling ? refusal(from, to, relayReachability) : RelayReason.NOT_SERVING;
-        while (refusal == RelayReason.QUOTA && !request.isIdle() && dropIdlePeer(from, to, out)) {
+        while (refusal == RelayReason.QUOTA && !request.isIdle() && dropIdlePeer(nowNanos, from, to, out)) {
             refusal = refusal(from, to, relayReachability);
         }
         if (refusal != null) {
             refused++;
-            if (refusal == RelayReason.QUOTA && !request.isFallback() && peersMax > 0 && !isFull(from) && !isFull(to)) {
+            if (refusal == RelayReason.QUOTA && !request.isFallback() && !request.isIdle() && peersMax > 0
+                    && !isFull(from) && !isFull(to)) {
                 requester(from).noRoomFor(to, nowNanos);
             }
             out.send(from, new Frame.RelayClose(true, 0, refusal, to));
             return;
         }
         ServedChannel servedChannel = new ServedChannel(freeChannel(), from, to, nowNanos);
-        servedChannel.requested(from, request);
+        servedChannel.requested(nowNanos, from, request);
         servedChannel.heedMarks(heedsMarks);
         byChannel.put(servedChannel.channel(), servedChannel);
         subscriber(from).channels.put(to, servedChannel);
@@ -191,11 +192,11 @@ public final class RelayServer {
     }
 
     /** Frees the place of a third peer whose channels are all idle, if that helps these two. Says whether it did. */
-    private boolean dropIdlePeer(PublicKey from, PublicKey to, Outbox out) {
+    private boolean dropIdlePeer(long nowNanos, PublicKey from, PublicKey to, Outbox out) {
         List<ServedChannel> idle = subscribers.entrySet().stream()
                 .filter(one -> !one.getKey().equals(from) && !one.getKey().equals(to))
                 .map(one -> List.copyOf(one.getValue().channels.values()))
-                .filter(channels -> channels.stream().allMatch(ServedChannel::isIdle))
+                .filter(channels -> channels.stream().allMatch(channel -> channel.isIdle(nowNanos)))
                 .min(Comparator.comparingInt(List::size)).orElse(List.of());
         if (idle.isEmpty() || isFull(from) || isFull(to)) {
             return false;

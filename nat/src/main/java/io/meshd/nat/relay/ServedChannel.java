@@ -8,6 +8,9 @@ public final class ServedChannel {
     /** Precision of {@link #usedNanos}. Updating it more often would only move a cache line between threads. */
     private static final long MARK_NANOS = 1_000_000_000L;
 
+    /** An end with packets repeats its request twice in this time. */
+    private static final long NEEDED_NANOS = 100_000_000_000L;
+
     private final int channel;
     private final PublicKey first;
     private final PublicKey second;
@@ -15,14 +18,14 @@ public final class ServedChannel {
     private volatile boolean isMarkedByFirst;
     private volatile boolean isMarkedBySecond;
     private volatile boolean heedsMarks = true;
-    private boolean isNeededByFirst;
-    private boolean isNeededBySecond;
+    private long neededUntilNanos;
 
     ServedChannel(int channel, PublicKey first, PublicKey second, long nowNanos) {
         this.channel = channel;
         this.first = first;
         this.second = second;
         this.usedNanos = nowNanos;
+        this.neededUntilNanos = nowNanos;
     }
 
     /** Returns this relay's number for the channel, the same at both ends. */
@@ -41,19 +44,20 @@ public final class ServedChannel {
     }
 
     /** Notes how an end has last requested the channel. */
-    void requested(PublicKey end, Frame.RelayOpen request) {
+    void requested(long nowNanos, PublicKey end, Frame.RelayOpen request) {
         if (end.equals(first)) {
             isMarkedByFirst = !request.isFallback();
-            isNeededByFirst = !request.isIdle();
         } else {
             isMarkedBySecond = !request.isFallback();
-            isNeededBySecond = !request.isIdle();
+        }
+        if (!request.isIdle()) {
+            neededUntilNanos = nowNanos + NEEDED_NANOS;
         }
     }
 
-    /** Whether no end has packets for this channel, by its last request. */
-    boolean isIdle() {
-        return !isNeededByFirst && !isNeededBySecond;
+    /** Whether no end has lately said that packets need this channel. */
+    boolean isIdle(long nowNanos) {
+        return nowNanos - neededUntilNanos >= 0;
     }
 
     /** Sets whether an end's word makes this node a marked relay. */

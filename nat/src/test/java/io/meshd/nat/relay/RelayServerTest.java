@@ -76,6 +76,23 @@ class RelayServerTest {
         opened(5, 6);
         assertThat(server.channels()).extracting(ServedChannel::first).containsExactly(key(1), key(5));
         assertRefused(key(3), key(4), RelayReachability.DIRECT, RelayReason.QUOTA);
+
+        now += 100 * SECONDS;
+        opened(5, 6);
+        opened(3, 4);
+        assertThat(server.channels()).extracting(ServedChannel::first).containsExactly(key(5), key(3));
+    }
+
+    @Test
+    void idlePeersDoNotCountAsKeptOut() {
+        server.serve(true, 2, out);
+        for (int i = 0; i < 5; i++, now += 30 * SECONDS) {
+            opened(1, 2);
+            server.open(now, key(3), new Frame.RelayOpen(key(4), false, true), RelayReachability.DIRECT, out);
+            server.open(now, key(5), new Frame.RelayOpen(key(6)), RelayReachability.DIRECT, out);
+        }
+
+        assertThat(server.keptOut(now)).containsExactly(key(5));
     }
 
     @Test
