@@ -281,7 +281,7 @@ public final class PathDiagnosis {
 
     private static String lasting(long nowNanos, PeerPaths paths) {
         long since = paths.relayedSinceNanos();
-        return since == Deadlines.NEVER ? "" : ", for " + duration(nowNanos - since);
+        return since == Deadlines.NEVER ? "" : ", and has been relayed for " + duration(nowNanos - since);
     }
 
     static String duration(long nanos) {

@@ -113,7 +113,11 @@ final class ReachChecks {
                 .map(PeersReport.Peer::name).sorted(NaturalOrder.INSTANCE).toList();
         List<String> usable = look.relays().stream().filter(NetcheckReport.Relay::usable)
                 .map(NetcheckReport.Relay::relay).sorted(NaturalOrder.INSTANCE).toList();
-        if (stranded.isEmpty() && usable.isEmpty() && snapshot.peers().peers().stream().anyMatch(MeshChecks::isAway)) {
+        List<String> lost = lostRelays();
+        if (stranded.isEmpty() && mayRelay && !lost.isEmpty()) {
+            findings.warn(Topic.RELAYS, "no marked relay is online (" + Phrases.list(lost)
+                    + "), so peers without a direct path depend on other members", "meshd why " + lost.getFirst());
+        } else if (stranded.isEmpty() && usable.isEmpty() && snapshot.peers().peers().stream().anyMatch(MeshChecks::isAway)) {
             findings.pass(Topic.RELAYS, "none is reached; `meshd why NAME` says whether a missing peer needs one");
         } else if (stranded.isEmpty()) {
             findings.pass(Topic.RELAYS, usable.isEmpty()
@@ -135,6 +139,16 @@ final class ReachChecks {
             findings.pass(Topic.RELAYS, Phrases.list(usable) + " can relay; `meshd why " + stranded.getFirst()
                     + "` says why that does not help there");
         }
+    }
+
+    /** Returns the marked relays if none of them is online, although other peers are. */
+    private List<String> lostRelays() {
+        List<PeersReport.Peer> all = snapshot.peers().peers();
+        List<PeersReport.Peer> marked = all.stream().filter(PeersReport.Peer::relayCapable).toList();
+        return marked.stream().allMatch(MeshChecks::isAway)
+                && all.stream().anyMatch(peer -> peer.peerId() != null && peer.state() == MemberState.ALIVE)
+                        ? marked.stream().map(PeersReport.Peer::name).sorted(NaturalOrder.INSTANCE).toList()
+                        : List.of();
     }
 
     private static String reasons(List<NetcheckReport.Relay> relays) {

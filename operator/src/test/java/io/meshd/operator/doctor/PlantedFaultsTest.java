@@ -387,6 +387,10 @@ final class PlantedFaultsTest {
                             List.of(new NetcheckReport.Relay("gamma", false, "relay.serve is false there", null)),
                             1420);
                 }),
+                warns(Topic.RELAYS, "no marked relay is online (gamma)", " why gamma",
+                        p -> p.up().peers.add(new PeersReport.Peer("gamma", "g".repeat(52), null, List.of(), List.of(),
+                                MemberState.DEAD, null, true, PeersReport.Path.NONE, null, 0, 0, 0,
+                                PeersReport.Source.TRUST, null, null, null, false))),
                 fails(Topic.RELAYS, "policy.allow_relay is false", "policy.allow_relay = true", p -> {
                     p.config("[policy]\nallow_relay = false");
                     p.up().peers.set(0, HealthyNode.peer(MemberState.ALIVE, PeersReport.Path.NONE, "Hard."));
