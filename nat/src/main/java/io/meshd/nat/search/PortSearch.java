@@ -50,6 +50,11 @@ public final class PortSearch {
      * had just failed.
      */
     static final long URGENT_PAUSE_NANOS = 10 * SECONDS;
+    /**
+     * Replaces {@link #REFUSED_PAUSE_NANOS} for a standby relay, because the peer has no spare path meanwhile. A peer
+     * also refuses for a short time after a search that it has made in vain.
+     */
+    private static final long STANDBY_REFUSED_PAUSE_NANOS = 2 * SearchBudget.PAUSE_NANOS;
     /** Time for ordinary hole punching after the signal of an idle peer. */
     private static final long STANDBY_DELAY_NANOS = 3 * SECONDS;
     private final Paths paths;
@@ -356,7 +361,8 @@ public final class PortSearch {
     }
 
     private void pause(long nowNanos, PublicKey peer) {
-        pausedUntilNanos.put(peer, nowNanos + (needsDirectPath ? URGENT_PAUSE_NANOS : REFUSED_PAUSE_NANOS));
+        long usualNanos = context.isStandbyRelay() ? STANDBY_REFUSED_PAUSE_NANOS : REFUSED_PAUSE_NANOS;
+        pausedUntilNanos.put(peer, nowNanos + (needsDirectPath ? URGENT_PAUSE_NANOS : usualNanos));
         if (needsDirectPath) {
             wanted.put(peer, nowNanos + URGENT_PAUSE_NANOS);
         }

@@ -117,7 +117,8 @@ final class ReachChecks {
         if (stranded.isEmpty() && mayRelay && !lost.isEmpty()) {
             findings.warn(Topic.RELAYS, "no marked relay is online (" + Phrases.list(lost)
                     + "), so peers without a direct path depend on other members", "meshd why " + lost.getFirst());
-        } else if (stranded.isEmpty() && usable.isEmpty() && snapshot.peers().peers().stream().anyMatch(MeshChecks::isAway)) {
+        } else if (stranded.isEmpty() && usable.isEmpty()
+                && snapshot.peers().peers().stream().anyMatch(MeshChecks::isAway)) {
             findings.pass(Topic.RELAYS, "none is reached; `meshd why NAME` says whether a missing peer needs one");
         } else if (stranded.isEmpty()) {
             findings.pass(Topic.RELAYS, usable.isEmpty()
