@@ -388,7 +388,8 @@ public final class PortSearch {
             paths.tally().searchesFound += current.isCounted ? 1 : 0;
             // A successful search is refunded, because a laptop without a relay needs one each time it wakes.
             // Beside a marked relay it counts, but another may follow soon: a router that restarts loses the path.
-            if (current.isCounted && peerPaths != null && worksAt(peerPaths, current.outside)) {
+            // The peer may be found before this node's first try, at a port that an earlier search has opened.
+            if (peerPaths != null && worksAt(peerPaths, current.outside)) {
                 source.succeeded(current);
                 if (needsDirectPath || context.offersStandby()) {
                     budget.refund(nowNanos, current.peer, current.outside);
