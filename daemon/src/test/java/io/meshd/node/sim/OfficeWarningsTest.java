@@ -179,6 +179,31 @@ final class OfficeWarningsTest {
     }
 
     @Test
+    void aPairThatHasFallenSilentDoesNotComplainWhenItsRelayFails() {
+        Simulation.run("office-silent-pair", 1, network -> {
+            Office office = new Office(network, 21, site -> site == 1 || site == 2
+                    ? NatBoxBehaviour.SYMMETRIC_RANDOM
+                    : Office.CONE).fill();
+            network.run(2 * MINUTE);
+            SimulatedHost one = office.members.get(3);
+            SimulatedHost other = office.members.get(7);
+            one.send(other);
+            network.run(SECOND);
+            other.send(one);
+            network.run(30 * SECOND);
+
+            office.relay.crash();
+
+            network.await(MINUTE, "the end of the path", () -> !isRelayed(one, other) && !isRelayed(other, one));
+            for (int i = 0; i < 24; i++) {
+                assertThat(complaints(one)).as("after %d s", 5 * i).noneMatch(text -> text.startsWith(other.name));
+                assertThat(complaints(other)).as("after %d s", 5 * i).noneMatch(text -> text.startsWith(one.name));
+                network.run(5 * SECOND);
+            }
+        });
+    }
+
+    @Test
     void aFirstPacketGetsAPlaceOnARelayThatIdlePeersFill() {
         Simulation.run("office-full-relay", 1, network -> {
             Office office = new Office(network, 21, _ -> NatBoxBehaviour.SYMMETRIC_RANDOM);

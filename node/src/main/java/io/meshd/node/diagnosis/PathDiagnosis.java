@@ -163,6 +163,11 @@ public final class PathDiagnosis {
         if (isSpared(nowNanos, peer, paths, state)) {
             return spared(nowNanos, peer, paths);
         }
+        if (state == MemberState.ALIVE && paths.pathClass() == PathClass.NONE && paths.isAnsweredInCrowd()
+                && !paths.isFlowing(nowNanos)) {
+            // No fallback relay is asked before the next packet, so the lack of a path proves nothing.
+            return NO_PACKETS.after(peer.name() + " is idle.");
+        }
         // The session of a peer that has left remains until it expires.
         if (!hasSession || state == MemberState.LEFT) {
             return unreached(nowNanos, peer, paths, state).after(peer.name() + " is not reached now.");
