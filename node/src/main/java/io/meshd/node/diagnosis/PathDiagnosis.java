@@ -512,7 +512,10 @@ public final class PathDiagnosis {
         boolean mayBeCutOff = isHere && relayDiagnosis.areMarkedLost(nowNanos, peer)
                 && !relayDiagnosis.hasOpen(paths.peer());
         boolean mayDistrust = !mayBeCutOff && mayDistrust(nowNanos, peer, paths, state);
-        if (isHere && !mayBeCutOff && (isCalledInVain || relayDiagnosis.hasOpen(paths.peer()))) {
+        // If it has answered a signal, a channel that still seems open does not show that the peer is silent.
+        boolean hasJustAnswered = call != null && call.heardNanos() != Deadlines.NEVER
+                && nowNanos - call.heardNanos() <= ANSWER_NANOS;
+        if (isHere && !mayBeCutOff && !hasJustAnswered && (isCalledInVain || relayDiagnosis.hasOpen(paths.peer()))) {
             return mayDistrust
                     ? new Reason(Cause.UNTRUSTED_THERE, "Others reach it, but it does not answer this host. It may not "
                             + "trust this host.", "To change that, " + trustThere(), Distrust.LIKELY)
