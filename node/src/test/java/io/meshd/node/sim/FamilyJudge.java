@@ -137,7 +137,7 @@ final class FamilyJudge {
 
     /**
      * Forwards the port for a pair that is still apart and is advised to, and demands that this helps. Nobody can
-     * do that at the carrier's NAT.
+     * do that at the carrier's NAT. A host that has missed a removal is a slow case, as in {@link #isExcused}.
      */
     void followAdvice(NatBox carrier) {
         for (Pair apart : stillApart) {
@@ -146,6 +146,7 @@ final class FamilyJudge {
                     .orElse(null);
             if (owner == null || !ends.stream().allMatch(SimulatedHost::isAwake)
                     || !apart.first.shouldKnow(apart.second)
+                    || family.hasMissedARemoval(apart.first) != family.hasMissedARemoval(apart.second)
                     || !verdict(apart.first, apart.second).contains("forward the UDP port")) {
                 continue;
             }
@@ -157,6 +158,10 @@ final class FamilyJudge {
             events.add("the port of " + owner + " is forwarded");
             Pair pair = new Pair(apart.first, apart.second);
             while (!pair.connects()) {
+                if (!pair.first.shouldKnow(pair.second)) {
+                    // One of them has just learned that the other was removed.
+                    return;
+                }
                 if (++pair.seconds > APART_SECONDS) {
                     throw new AssertionError("the advice does not help: " + describe(pair));
                 }
