@@ -9,9 +9,9 @@ import io.meshd.daemon.report.StatusWarnings;
 import io.meshd.daemon.report.WhyReportBuilder;
 import io.meshd.identity.PublicKey;
 import io.meshd.node.RelaySettings;
-import io.meshd.node.RelaySettings;
 import io.meshd.protocol.PathClass;
 import io.meshd.protocol.Warning;
+import io.meshd.testing.TestSeeds;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -180,7 +180,7 @@ final class OfficeWarningsTest {
 
     @Test
     void aPairThatHasFallenSilentDoesNotComplainWhenItsRelayFails() {
-        Simulation.run("office-silent-pair", 1, network -> {
+        Simulation.run("office-silent-pair", TestSeeds.of(1, 776873085), network -> {
             Office office = new Office(network, 21, site -> site == 1 || site == 2
                     ? NatBoxBehaviour.SYMMETRIC_RANDOM
                     : Office.CONE).fill();

@@ -163,8 +163,8 @@ public final class PathDiagnosis {
         if (isSpared(nowNanos, peer, paths, state)) {
             return spared(nowNanos, peer, paths);
         }
-        if (state == MemberState.ALIVE && paths.pathClass() == PathClass.NONE && paths.isAnsweredInCrowd()
-                && !paths.isFlowing(nowNanos)) {
+        if ((state == MemberState.ALIVE || state == MemberState.SUSPECT) && paths.pathClass() == PathClass.NONE
+                && paths.isAnsweredInCrowd() && !paths.isFlowing(nowNanos)) {
             // No fallback relay is asked before the next packet, so the lack of a path proves nothing.
             return NO_PACKETS.after(peer.name() + " is idle.");
         }
