@@ -121,7 +121,7 @@ abstract class GatewayLab {
     }
 
     String warnings() {
-        return office.json("status").get("warnings").toString();
+        return office.warnings().toString();
     }
 
     void connectInternet() {

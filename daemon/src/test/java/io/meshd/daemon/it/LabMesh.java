@@ -239,8 +239,7 @@ final class LabMesh implements AutoCloseable {
 
     /** The warnings of {@code status} that contain this text. */
     static List<String> warnings(MeshdHost host, String text) {
-        return host.json("status").get("warnings").valueStream().map(JsonNode::asString)
-                .filter(warning -> warning.contains(text)).toList();
+        return host.warnings().stream().filter(warning -> warning.contains(text)).toList();
     }
 
     /** What {@code meshd decisions NAME} lists, each as its kind and its author: "remove by alpha". */

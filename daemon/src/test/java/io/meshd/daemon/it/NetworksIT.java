@@ -126,7 +126,7 @@ class NetworksIT {
 
         Files.writeString(config, "[tun]\nmtu = 1300\n");
         assertThat(alpha.meshd("up", "--network", "lab").orThrow().out()).contains("mesh-lab");
-        assertThat(alpha.json("status").get("warnings")).isEmpty();
+        assertThat(alpha.warnings()).isEmpty();
         alpha.meshd("expose", "--https", "wiki", "8080", "--network", "lab").orThrow();
         assertThat(alpha.meshd("status").out())
                 .contains("`meshd --home " + alpha.host().home() + " --network lab invite`");

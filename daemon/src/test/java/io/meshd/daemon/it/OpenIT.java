@@ -81,7 +81,7 @@ class OpenIT {
         open.meshd("down").orThrow();
         open.up();
         assertThat(open.json("peers").get("peers")).isEmpty();
-        assertThat(open.json("status").get("warnings")).isEmpty();
+        assertThat(open.warnings()).isEmpty();
         assertThat(beta.pings(overlay(open))).isFalse();
     }
 
@@ -126,7 +126,7 @@ class OpenIT {
 
         assertThat(open.json("peers").get("peers")).isEmpty();
         assertThat(beta.pings(overlay(open))).isFalse();
-        assertThat(open.json("status").get("warnings")).isEmpty();
+        assertThat(open.warnings()).isEmpty();
     }
 
     private static void rename(MeshdHost host, String name) {

@@ -217,7 +217,7 @@ class ServerGatewayIT extends GatewayLab {
             assertFails(call(alpha.host(), PRINTER));
             assertThat(warnings()).contains(LAN, ADVICE);
         });
-        office.json("status").get("warnings").valueStream().map(JsonNode::asString)
+        office.warnings().stream()
                 .filter(warning -> warning.contains(ADVICE))
                 .map(GatewayLab::command)
                 .distinct().forEach(advice -> shell(advice).orThrow());

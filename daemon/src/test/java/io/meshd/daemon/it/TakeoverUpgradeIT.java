@@ -67,8 +67,7 @@ class TakeoverUpgradeIT {
         awaitOpen(hq.host(), nas, "tcp/443");
         awaitPhoneReaches(nas, configuration);
         ReleasedHome.requireAllOf(decisions, nas.json("decisions").toString());
-        String warnings = String.join("\n", nas.json("status").get("warnings").valueStream()
-                .map(warning -> warning.asString()).toList());
+        String warnings = String.join("\n", nas.warnings());
         assertThat(warnings).doesNotContain("router reaches nothing").containsPattern(ADVICE);
         hq.meshd(ADVICE.matcher(warnings).results().findFirst().orElseThrow().group(1).split(" ", -1));
         hq.meshd("allow", "phone", "nas", "tcp/631", "--yes");

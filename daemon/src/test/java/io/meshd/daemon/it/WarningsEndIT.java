@@ -70,7 +70,6 @@ class WarningsEndIT {
     }
 
     private static List<String> complaints(MeshdHost host) {
-        return Stream.concat(host.json("status").get("warnings").valueStream().map(JsonNode::asString),
-                host.meshd("doctor").out().lines().filter(line -> line.matches(".* (WARN|FAIL) .*"))).toList();
+        return host.complaints(host.meshd("doctor").out());
     }
 }

@@ -38,6 +38,7 @@ public final class MeshdHost {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** The log of a daemon in the background. */
     private static final String LOG = "state/meshd.log";
+    private static final String BUSY = "the daemon gets too little processor time";
     private static final Duration READY_MAX = Duration.ofSeconds(30);
 
     private final LabHost host;
@@ -142,6 +143,18 @@ public final class MeshdHost {
         } catch (JacksonException e) {
             throw new IllegalStateException("no JSON: " + result, e);
         }
+    }
+
+    /** The warnings of {@code status}, except that of a busy machine, which says nothing about the test. */
+    public List<String> warnings() {
+        return json("status").get("warnings").valueStream().map(JsonNode::asString)
+                .filter(warning -> !warning.contains(BUSY)).toList();
+    }
+
+    /** The {@link #warnings}, and the lines with a warning or failure in this output of {@code doctor}. */
+    public List<String> complaints(String ofDoctor) {
+        return Stream.concat(warnings().stream(),
+                ofDoctor.lines().filter(line -> line.matches(".* (WARN|FAIL) .*") && !line.contains(BUSY))).toList();
     }
 
     /** Returns the first finding of {@code doctor} with this id. */

@@ -147,11 +147,8 @@ public final class Walkthrough {
         for (MeshdHost host : hosts.values().stream()
                 .filter(host -> host.isRunning() && !host.json("peers").get("peers").isEmpty()).toList()) {
             host.backUp();
-            Waits.await(Duration.ofSeconds(10), host.name(), () -> {
-                assertThat(host.json("status").get("warnings")).isEmpty();
-                assertThat(shell(host.name(), "meshd doctor").out().lines()
-                        .filter(line -> line.matches(".* (WARN|FAIL) .*"))).isEmpty();
-            });
+            Waits.await(Duration.ofSeconds(10), host.name(),
+                    () -> assertThat(host.complaints(shell(host.name(), "meshd doctor").out())).isEmpty());
         }
     }
 
