@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface HostSetup extends Part, PacketDevice {
     HostSetup NONE = () -> HostStatus.NONE;
-    /** The answer to a reload does not depend on the interface and the firewall, which follow by themselves. */
+    /** The answer to a reload does not depend on the interface, which follows by itself. */
     long RELOAD_PATIENCE_MILLIS = 3_500;
 
     /**

@@ -52,6 +52,8 @@ public final class LinuxHost implements HostSetup {
     private static final System.Logger LOG = System.getLogger("io.meshd.daemon");
     /** A host with routes for the whole internet needs seconds. */
     private static final long REPAIR_PATIENCE_MILLIS = 30_000;
+    /** After its reload, {@code meshd claim} names the rule that is in the way. Finding it takes several programs. */
+    private static final long FIREWALL_PATIENCE_MILLIS = 10_000;
 
     private final DaemonContext context;
     private final Surroundings daemon;
@@ -220,7 +222,8 @@ public final class LinuxHost implements HostSetup {
     /** Must follow the wait for the network check, which gives the firewalls their input. */
     @Override
     public void awaitReload() throws InterruptedException {
-        if (!MachineRunner.settle(RELOAD_PATIENCE_MILLIS, routes.runner(), routes.exit().runner(), gateway.runner())) {
+        if (!MachineRunner.settle(FIREWALL_PATIENCE_MILLIS, routes.runner(), routes.exit().runner(),
+                gateway.runner())) {
             LOG.log(System.Logger.Level.INFO, "the host's firewall takes long to change");
         }
     }

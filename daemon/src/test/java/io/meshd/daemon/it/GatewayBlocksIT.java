@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.testing.Needs;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -147,6 +149,19 @@ class GatewayBlocksIT extends GatewayLab {
         assertThat(shell("nft list table inet mullvad").out()).isEqualTo(table);
         shell("nft delete table inet mullvad").orThrow();
         await(SOON, () -> assertSucceeds(alpha.ping(WEB)));
+    }
+
+    @Test
+    void claimWaitsForASlowFirewallBeforeItNamesTheRule() throws IOException {
+        shell(VPN).orThrow();
+        connectLan();
+        Path nft = upWithNft(
+                "for one in \"$0\".slow*; do [ ! -e \"$one\" ] || { rm \"$one\"; sleep 1.3; break; }; done");
+        for (int call = 0; call < 3; call++) {
+            Files.createFile(nft.resolveSibling("nft.slow" + call));
+        }
+
+        assertThat(office.meshd("claim", LAN).orThrow().err()).contains("inet mullvad forward");
     }
 
     /** The second is the rule against strangers from Docker's manual, which also drops replies. */

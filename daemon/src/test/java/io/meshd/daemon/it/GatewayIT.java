@@ -252,14 +252,11 @@ class GatewayIT extends GatewayLab {
         office.meshd("down").orThrow();
         assertThat(state()).as("without a daemon").isEqualTo(stopped);
 
-        Path nft = Files.writeString(Files.createDirectories(office.host().home().resolve("bin")).resolve("nft"),
-                "#!/bin/sh\n[ ! -e \"$0.fails\" ] && exec /usr/sbin/nft \"$@\"\n");
-        Files.setPosixFilePermissions(nft, PosixFilePermissions.fromString("rwx------"));
-        String withThatNft = "PATH=" + nft.getParent() + ":$PATH ";
-        office.host().run("sh", "-c", withThatNft + office.line("up", "--detach")).orThrow();
+        Path nft = upWithNft("[ ! -e \"$0.fails\" ] || exit 1");
         await(SOON, () -> assertSucceeds(alpha.ping(PRINTER)));
-        Files.createFile(nft.resolveSibling("nft.fails"));
-        assertThat(office.host().run("sh", "-c", withThatNft + office.line("down")).err()).contains("are left");
+        Path fails = Files.createFile(nft.resolveSibling("nft.fails"));
+        assertThat(shell(office.line("down")).err()).contains("are left");
+        Files.delete(fails);
         office.meshd("down").orThrow();
         assertThat(state()).as("after nft has failed").isEqualTo(stopped);
     }

@@ -13,6 +13,9 @@ import io.meshd.testing.Needs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -104,6 +107,15 @@ abstract class GatewayLab {
         alpha.up();
         office.up();
         await(SOON, () -> assertSucceeds(office.ping(alpha.overlay(false))));
+    }
+
+    /** Starts office with an nft that first runs this line of the shell. Returns the path that the line has as $0. */
+    Path upWithNft(String line) throws IOException {
+        Path nft = Files.writeString(Files.createDirectories(host.home().resolve("bin")).resolve("nft"),
+                "#!/bin/sh\n" + line + "\nexec /usr/sbin/nft \"$@\"\n");
+        Files.setPosixFilePermissions(nft, PosixFilePermissions.fromString("rwx------"));
+        shell(office.line("up", "--detach")).orThrow();
+        return nft;
     }
 
     void addCamera() {
