@@ -179,6 +179,7 @@ final class OfficeWarningsTest {
     }
 
     @Test
+    @Tag("nightly")
     void aPairThatHasFallenSilentDoesNotComplainWhenItsRelayFails() {
         Simulation.run("office-silent-pair", TestSeeds.of(1, 776873085), network -> {
             Office office = new Office(network, 21, site -> site == 1 || site == 2
@@ -204,6 +205,7 @@ final class OfficeWarningsTest {
     }
 
     @Test
+    @Tag("nightly")
     void aFirstPacketGetsAPlaceOnARelayThatIdlePeersFill() {
         Simulation.run("office-full-relay", 1, network -> {
             Office office = new Office(network, 21, _ -> NatBoxBehaviour.SYMMETRIC_RANDOM);
@@ -218,6 +220,7 @@ final class OfficeWarningsTest {
 
     /** Idle members give up their places on the relay when the mesh outgrows them. */
     @Test
+    @Tag("nightly")
     void anOfficeThatOutgrowsItsRelayHasNoComplaintsAndServesNewcomers() {
         Simulation.run("office-growth", 1, network -> {
             Office office = new Office(network, 36, site -> site == 0 ? Office.CONE : NatBoxBehaviour.SYMMETRIC_RANDOM);
