@@ -45,7 +45,7 @@ section_membership() {
 
 section_idle() {
     heading 'Idle traffic'
-    columns '100 hosts, MB a day' 'a member' 'the relay'
+    columns '100 hosts, MB a day' 'mean of the members' 'the administrator' 'the relay'
     program node node.sim.IdleMesh 100 $((2 * minutes))
 }
 

@@ -1,10 +1,12 @@
 package io.meshd.node.sim;
 
 import static io.meshd.node.sim.SimulatedNetwork.SECOND;
+import static java.util.stream.Collectors.averagingDouble;
+import static java.util.stream.Collectors.toMap;
 
 import io.meshd.node.RelaySettings;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
@@ -34,27 +36,23 @@ final class IdleMesh {
     /** Prints a row for each layout. Arguments: the number of hosts, and the minutes to count. */
     public static void main(String[] arguments) {
         for (boolean hasNats : List.of(false, true)) {
-            Traffic traffic = new IdleMesh(new SimulatedNetwork(1, false), Integer.parseInt(arguments[0]),
-                    _ -> hasNats ? NatBoxBehaviour.PORT_RESTRICTED : null).count(Integer.parseInt(arguments[1]));
-            IO.println("| %s | %.0f | %.0f |".formatted(hasNats ? "each behind a NAT" : "public addresses",
-                    traffic.ofMember, traffic.ofRelay));
+            IdleMesh mesh = new IdleMesh(new SimulatedNetwork(1, false), Integer.parseInt(arguments[0]),
+                    _ -> hasNats ? NatBoxBehaviour.PORT_RESTRICTED : null);
+            SimulatedHost administrator = mesh.members.getFirst();
+            administrator.administer();
+            mesh.network.run(10 * MINUTE);
+            Map<SimulatedHost, Double> traffic = mesh.count(Integer.parseInt(arguments[1]));
+            IO.println("| %s | %.0f | %.0f | %.0f |".formatted(hasNats ? "each behind a NAT" : "public addresses",
+                    mesh.members.stream().skip(1).collect(averagingDouble(traffic::get)), traffic.get(administrator),
+                    traffic.get(mesh.relay)));
         }
     }
 
-    /** Megabytes a day, sent and received, with the headers of IP and UDP. A member's figure is the mean. */
-    record Traffic(double ofMember, double ofRelay) {}
-
-    Traffic count(int minutes) {
-        AtomicLong all = new AtomicLong();
-        AtomicLong ofRelay = new AtomicLong();
-        network.wiretap(datagram -> {
-            all.addAndGet(2L * datagram.packetBytes());
-            if (relay.addresses().contains(datagram.from()) || relay.addresses().contains(datagram.to())) {
-                ofRelay.addAndGet(datagram.packetBytes());
-            }
-        });
+    /** The megabytes a day that each host sends and receives, with the headers of IP and UDP. */
+    Map<SimulatedHost, Double> count(int minutes) {
+        Map<SimulatedHost, Long> before = network.hosts().stream().collect(toMap(host -> host, SimulatedHost::bytes));
         network.run(minutes * MINUTE);
         double scale = 24 * 60 / 1e6 / minutes;
-        return new Traffic((all.get() - ofRelay.get()) * scale / members.size(), ofRelay.get() * scale);
+        return network.hosts().stream().collect(toMap(host -> host, host -> (host.bytes() - before.get(host)) * scale));
     }
 }

@@ -43,7 +43,7 @@ class MeshIdleTest {
         SimulatedNetwork network = new SimulatedNetwork(seed, false);
         IdleMesh mesh = new IdleMesh(network, HOSTS,
                 i -> isHard(i) ? NatBoxBehaviour.SYMMETRIC_RANDOM : NatBoxBehaviour.PORT_RESTRICTED);
-        assertThat(mesh.count(5).ofMember()).isLessThan(50);
+        assertThat(mesh.members.stream().mapToDouble(mesh.count(5)::get).average().orElseThrow()).isLessThan(50);
         assertThat(network.firstDoubt()).isNull();
 
         SimulatedHost user = mesh.members.getFirst();
