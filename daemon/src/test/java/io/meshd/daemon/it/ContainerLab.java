@@ -3,6 +3,7 @@ package io.meshd.daemon.it;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.meshd.daemon.lab.ContainerImages;
@@ -147,7 +148,7 @@ abstract class ContainerLab {
             if (command.line().matches(".*\\b(doctor|ping|curl|exit|claim|approve)\\b.*")) {
                 await(SOON, this::logs, () -> type(command));
             } else {
-                type(command);
+                assertThatCode(() -> type(command)).as(this::logs).doesNotThrowAnyException();
             }
         }
     }

@@ -45,12 +45,12 @@ public final class ContainerImages {
         build(tag, Page.ROOT, "");
     }
 
-    /** Makes the image of an earlier version, with its own launcher and the Java runtime of today. */
+    /** Makes the image of an earlier version, with its own launcher and libraries, and the Java runtime of today. */
     public void release(String tag, ReleasedMeshd.Version version) {
         Path old = Page.ROOT.resolve(".build/released").resolve(version.commit());
         build(tag, old, """
-                (cd root/usr/lib/meshd; rm lib/*.jar libexec/container-init; old=%s
-                cp $old/daemon/target/dist/lib/*.jar lib; cp $old/packaging/meshd bin
+                (cd root/usr/lib/meshd; rm -r lib/*.jar native libexec/container-init; old=%s
+                cp -r $old/daemon/target/dist/lib $old/daemon/target/dist/native .; cp $old/packaging/meshd bin
                 cp $old/packaging/launch.sh $old/packaging/caches.sh $old/packaging/make-caches libexec)
                 """.formatted(old));
     }
