@@ -28,7 +28,6 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import tools.jackson.databind.JsonNode;
 
 /**
  * The hosts of a story about trust: what their owners type, and who then trusts and reaches whom.
