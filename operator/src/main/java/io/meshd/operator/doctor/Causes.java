@@ -21,8 +21,8 @@ final class Causes {
 
     private Causes() {}
 
-    /** {@code status} is null if the daemon does not answer. */
-    static void fold(Findings findings, @Nullable StatusReport status) {
+    /** {@code mesh} is null if the daemon does not answer. */
+    static void fold(Findings findings, Doctor.@Nullable Mesh mesh) {
         if (findings.hasFailed(Topic.IDENTITY)) {
             findings.fold(Topic.IDENTITY, Set.of(Topic.FINGERPRINT));
         }
@@ -32,15 +32,20 @@ final class Causes {
         if (findings.hasFailed(Topic.TRUST_FILES)) {
             findings.fold(Topic.TRUST_FILES, Set.of(Topic.TRUST));
         }
-        if (status != null) {
-            foldMesh(findings, status);
+        if (mesh != null) {
+            foldMesh(findings, mesh);
         }
     }
 
-    private static void foldMesh(Findings findings, StatusReport status) {
+    private static void foldMesh(Findings findings, Doctor.Mesh mesh) {
+        StatusReport status = mesh.snapshot().status();
         boolean isAlone = status.peers().alive() == 0;
         boolean needsForward = status.nat().router() != null && status.nat().router().needsForward();
         findings.fold(Findings.Role.EXPIRED, OF_SILENCE);
+        // Only an administrator ends the trust of other peers too.
+        if (isAlone && !mesh.administrators().isEmpty()) {
+            findings.fold(Findings.Role.DISTRUSTED, OF_SILENCE);
+        }
         findings.fold(Findings.Role.TAKEOVER_CLAIMED, Set.of(Topic.ADMINISTRATORS));
         Set<Topic> all = EnumSet.copyOf(OF_SILENCE);
         all.addAll(OF_OFFLINE);

@@ -117,7 +117,7 @@ public final class Doctor {
                 host.container(), findings).run();
         administrators(mesh, findings);
         backup(mesh, findings);
-        Causes.fold(findings, mesh.snapshot.status());
+        Causes.fold(findings, mesh);
         return findings.inOrder();
     }
 

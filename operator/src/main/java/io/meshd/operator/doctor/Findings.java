@@ -30,6 +30,8 @@ final class Findings {
         CALLS_DROPPED,
         /** The access of this host has expired. */
         EXPIRED,
+        /** A peer says that it does not trust this host any more. */
+        DISTRUSTED,
         /** A member says that the mesh has a new administrator. */
         TAKEOVER_CLAIMED,
         /** It follows from whatever keeps this host from its peers. */

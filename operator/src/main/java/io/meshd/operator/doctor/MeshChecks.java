@@ -403,6 +403,8 @@ final class MeshChecks {
                 Causes.of(warning.code()));
         if (Warning.EXPIRED.equals(warning.subject())) {
             findings.lastIs(Findings.Role.EXPIRED);
+        } else if (warning.kind() == Warning.Kind.DISTRUSTED) {
+            findings.lastIs(Findings.Role.DISTRUSTED);
         } else if (warning.code() == WarningCode.TAKEOVER_CLAIM) {
             findings.lastIs(Findings.Role.TAKEOVER_CLAIMED);
         } else if (Warning.TCP_FAILED.equals(warning.subject())) {

@@ -91,6 +91,16 @@ final class CausesTest {
     }
 
     @Test
+    void aRemovalByAnAdministratorExplainsAllSilence() {
+        loseAllPeers();
+        node.warnings.add(Warning.of(Warning.Kind.DISTRUSTED, "beta does not trust this host any more"));
+        assertThat(leading()).containsExactly(Topic.WARNINGS);
+
+        node.administrators = List.of();
+        assertThat(leading()).as("beta decides only for itself").contains(Topic.WARNINGS).hasSizeGreaterThan(1);
+    }
+
+    @Test
     void aFirewallExplainsSilenceOnlyByItsRuleForTheUdpPort() {
         loseAllPeers();
         node.router = new RouterReport("192.168.1.3", false, true, List.of());
