@@ -216,7 +216,7 @@ final class DaemonCommandTest {
                         + "--peer gamma RULES`",
                 "the policy of the mesh has refused gamma: udp/53 (1 packet). See `meshd policy show`",
                 "gamma sent to addresses that this host does not claim: 192.168.50.30 (3 packets). To give all peers "
-                        + "access, run `meshd claim PREFIX`, for the internet `meshd claim 0.0.0.0/0`. "
+                        + "access, run `meshd claim PREFIX`. The prefix 0.0.0.0/0 opens the internet, but no LAN. "
                         + "`meshd status` says if an administrator has withdrawn it",
                 "");
         assertThat(text.lines().skip(14)).hasSize(2).first().asString()

@@ -36,9 +36,8 @@ final class InvitationReach {
         } else if (router.mayBlockPeers() && !request.endpoints().isEmpty()) {
             invocation.note("a host in another network can join only if the router is set to " + router.forward());
         } else if (router.mayBlockPeers()) {
-            invocation
-                    .note("a host in another network may get no answer, because this host is behind a NAT and reaches "
-                            + "no member with a public address. If so, do one of these:");
+            invocation.note("a host in another network may get no answer, because this host is behind a NAT and "
+                    + "reaches no public member that follows it as administrator. If so, do one of these:");
             tellChoices(invocation, router);
         }
     }

@@ -134,8 +134,8 @@ public final class WhyCommand implements Command {
                 + (addresses.isEmpty()
                         ? ""
                         : report.peer() + " sent to addresses that this host does not claim: " + addresses
-                                + ". To give all peers access, run `meshd claim PREFIX`, for the internet"
-                                + " `meshd claim 0.0.0.0/0`. `meshd status` says if an administrator has withdrawn it\n");
+                                + ". To give all peers access, run `meshd claim PREFIX`. The prefix 0.0.0.0/0 opens "
+                                + "the internet, but no LAN. `meshd status` says if an administrator has withdrawn it\n");
     }
 
     private static String rules(String peer, String accept, String refused) {
@@ -154,7 +154,8 @@ public final class WhyCommand implements Command {
 
     private static String candidates(WhyReport report, int columns) {
         if (report.candidates().isEmpty()) {
-            return "no known path\n";
+            // A WireGuard device has only the endpoint from which it calls.
+            return report.endpoint() == null ? "no known path\n" : "";
         }
         TextTable table = new TextTable().row("PATH", "FROM", "STATE", "RTT", "LOSS", "NAMED", "SIGNALLED BY")
                 .leavingOut("SIGNALLED BY", "NAMED", "FROM", "LOSS", "RTT").wrapping("FROM", "STATE").below("STATE");
@@ -171,7 +172,7 @@ public final class WhyCommand implements Command {
 
     private static String decisions(WhyReport report, Instant now) {
         if (report.decisions().isEmpty()) {
-            return "no path was chosen yet\n";
+            return report.endpoint() == null ? "no path was chosen yet\n" : "";
         }
         StringBuilder text = new StringBuilder();
         for (WhyReport.Decision decision : report.decisions()) {
