@@ -13,6 +13,7 @@ import io.meshd.identity.PublicKey;
 import io.meshd.protocol.invitation.RecoveryLine;
 import io.meshd.trust.policy.AccessExceptions.KeptLimit;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -108,6 +109,15 @@ final class DecisionCommandsTest {
     }
 
     @Test
+    void hostIsAdmittedAgainBesideADirectoryOfItsNameAndTellsItsExpiry() throws IOException {
+        shell.run("trust", "gamma", "--add", "--expires", "7d").done();
+        Files.createDirectory(shell.directory().resolve("gamma"));
+
+        assertThat(shell.run("trust", "gamma").done().out()).contains(" until 2026-11-28T12:00:00Z");
+        assertThat(daemon.node.changes()).last().isEqualTo(DecideRequest.of(DecideRequest.Action.ADMIT, "gamma"));
+    }
+
+    @Test
     void memberSaysThatTheRemovalAppliesOnlyThere() throws IOException {
         daemon.node.willFollow(other);
         Shell.Outcome outcome = shell.run("untrust", "gamma", "--json").done();
@@ -153,7 +163,7 @@ final class DecisionCommandsTest {
         Shell.Outcome outcome = shell.typingWithoutEnd("").run("untrust", "beta").done();
 
         assertThat(daemon.node.changes()).containsExactly(removal(beta, null, List.of(), null));
-        assertThat(outcome.err()).contains("beta is still an administrator for the others");
+        assertThat(outcome.err()).contains("beta is still an administrator for the others", "to trust beta again");
     }
 
     @Test
@@ -163,7 +173,7 @@ final class DecisionCommandsTest {
 
         assertThat(outcome.err()).containsSubsequence("Since when", "admitted gamma", "admitted omega",
                 "decided about gamma? [y/N]", "decided about omega? [y/N]", "beta is removed from the mesh")
-                .doesNotContain("admitted early", "admitted own", recovery);
+                .doesNotContain("admitted early", "admitted own", recovery, "to trust beta again");
         assertThat(daemon.node.changes())
                 .containsExactly(removal(beta, NOW.minusSeconds(3 * 3_600), List.of(gamma.peerId()), recovery));
     }

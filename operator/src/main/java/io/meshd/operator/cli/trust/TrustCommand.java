@@ -110,7 +110,7 @@ public final class TrustCommand implements Command {
         }
         TrustFiles files = TrustFiles.of(invocation);
         GivenKeys.Given known = trusted(files, texts.getFirst().toLowerCase(Locale.ROOT));
-        if (known != null && !invocation.has(ADD) && !Files.exists(invocation.path(texts.getFirst()))) {
+        if (known != null && !invocation.has(ADD) && !isFile(invocation, texts.getFirst())) {
             throw CommandException.usage(texts.getFirst() + " has a trust entry already: to change it, add --" + ADD);
         }
         GivenKeys.Given given = known == null || !invocation.has(ADD)
@@ -164,7 +164,7 @@ public final class TrustCommand implements Command {
     /** Trusts a host of the mesh again by its name, if that is all that the command says. Returns whether it did. */
     private static boolean trustsAgain(Invocation invocation, MeshDecisions decisions, String name, boolean asJson)
             throws CommandException, ConfigException, IOException {
-        if (!NodeName.isValid(name) || PublicKey.ofPeerId(name) != null || Files.exists(invocation.path(name))
+        if (!NodeName.isValid(name) || PublicKey.ofPeerId(name) != null || isFile(invocation, name)
                 || invocation.has(ADD) || setsOptions(invocation)) {
             return false;
         }
@@ -195,6 +195,12 @@ public final class TrustCommand implements Command {
             decisions.await();
         }
         return true;
+    }
+
+    /** A directory holds no key, so it does not hide a host of the same name. */
+    private static boolean isFile(Invocation invocation, String text) throws CommandException {
+        Path path = invocation.path(text);
+        return Files.exists(path) && !Files.isDirectory(path);
     }
 
     private static boolean setsOptions(Invocation invocation) {
@@ -430,7 +436,8 @@ public final class TrustCommand implements Command {
                     + "KEY`)");
         }
         String typed = invocation.value(EXPIRES);
-        String until = typed != null && entry.expires() != null && ExpiryOption.isSpan(typed)
+        // A date that the operator has just typed is not repeated.
+        String until = entry.expires() != null && (typed == null || ExpiryOption.isSpan(typed))
                 ? " until " + entry.expires()
                 : "";
         invocation.line("trusts " + entry.name() + " " + entry.key().fingerprint() + until + "\nwritten to " + file);

@@ -202,7 +202,9 @@ public final class UntrustCommand implements Command {
         disconnect(invocation);
         List<String> names = names(text, entries);
         report(invocation, asJson, names, removed);
-        if (!entries.isEmpty() && !entries.getFirst().isExpired(files.now())) {
+        // The entry and the statements of a stolen administrator may be the thief's own work.
+        boolean isStolen = decided != null && decided.everywhere() && isAdministrator(names.getFirst(), administrators);
+        if (!entries.isEmpty() && !entries.getFirst().isExpired(files.now()) && !isStolen) {
             AuthorizedKey entry = former == null ? entries.getFirst().key() : former.entry();
             invocation.note("to trust " + entry.name() + " again"
                     + (entry.pskFile() == null ? "" : ", without its preshared key") + ", run: "
@@ -222,7 +224,8 @@ public final class UntrustCommand implements Command {
         Delivery delivery = tellWhoFollows(invocation, names.getFirst(), decided, administrators);
         if (statements != null && decided != null && decided.everywhere()) {
             invocation.note("this ends " + statements + (device == null
-                    ? ". To give them to a new machine, run `meshd invite --replace " + names.getFirst() + "`"
+                    ? ". To give " + (isStolen ? "those that are not void" : "them")
+                            + " to a new machine, run `meshd invite --replace " + names.getFirst() + "`"
                     : ""));
         }
         if (isInvited(invocation, names.getFirst(), files.now())) {
@@ -295,13 +298,17 @@ public final class UntrustCommand implements Command {
         return report;
     }
 
+    private static boolean isAdministrator(String name, @Nullable AdministratorsReport report) {
+        return report != null && report.administrators().stream().anyMatch(one -> one.name().equals(name));
+    }
+
     /** Says what has happened in the mesh. {@code before} are its administrators before the command. */
     private static @Nullable Delivery tellWhoFollows(Invocation invocation, String name, @Nullable DecideReport decided,
             @Nullable AdministratorsReport before) throws CommandException, IOException {
         if (decided == null || before == null || before.administrators().isEmpty()) {
             return null;
         }
-        boolean isAdministrator = before.administrators().stream().anyMatch(one -> one.name().equals(name));
+        boolean isAdministrator = isAdministrator(name, before);
         if (!before.includesThisHost()) {
             if (!isAdministrator) {
                 invocation.note("this applies only on this host. To remove " + name + " from the mesh, run the same "
