@@ -348,9 +348,11 @@ public final class DecisionHandler {
                     }
                     DecisionSummary summary = DecisionSummary.of(entry.change(),
                             one -> then.computeIfAbsent(one, names));
+                    Replay.Effect effect = Objects.requireNonNull(replay).effect(entry);
                     switch (entry.change()) {
                         case Change.Admit admit -> then.put(admit.host(), admit.facts().name());
-                        case Change.Rename(PublicKey renamed, String name) -> then.put(renamed, name);
+                        case Change.Rename(PublicKey renamed, String name) when effect == Replay.Effect.COUNTS ->
+                            then.put(renamed, name);
                         case Change.Invite invite when !invite.name().isEmpty() ->
                             then.put(invite.guest(), invite.name());
                         default -> {}
@@ -360,8 +362,7 @@ public final class DecisionHandler {
                         all.add(new DecisionsReport.Decided(entry.decision().id(), entry.decision().time(),
                                 entry.received(), names.apply(entry.author()), summary.kind(),
                                 about == null ? null : names.apply(about), about == null ? null : about.peerId(),
-                                summary.text(),
-                                Objects.requireNonNull(replay).effect(entry).name().toLowerCase(Locale.ROOT)));
+                                summary.text(), effect.name().toLowerCase(Locale.ROOT)));
                     }
                 }
             }

@@ -1,6 +1,7 @@
 package io.meshd.daemon.it;
 
 import static io.meshd.daemon.it.LabMesh.LIMIT;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.daemon.lab.MeshdHost;
 import java.time.Duration;
@@ -42,10 +43,15 @@ class StolenAdministratorIT {
     @Test
     void otherAdministratorUndoesTheTheftWithTheRecoveryLine() {
         Theft theft = steal();
+        alpha.meshd("rename", "gamma", "prey").orThrow();
+        mesh.await("beta has the new name", LIMIT, () -> mesh.trustFiles(beta), files -> files.containsKey("prey"));
 
         LabMesh.type(beta, recovery, "untrust", "alpha", "--since", theft.since(), "--recovery").orThrow();
 
         awaitUndone(theft, beta);
+        beta.meshd("untrust", "gamma").orThrow();
+        assertThat(beta.meshd("decisions").orThrow().out()).contains("renamed gamma to prey")
+                .doesNotContain("removed prey");
     }
 
     @Test
