@@ -31,6 +31,7 @@ class ExitNamesIT {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final String BY_ROUTER = "192.0.2.1";
     private static final String BY_EXIT = "192.0.2.2";
+    private static final String BY_CHOSEN = "192.0.2.3";
 
     private final Lab lab = Lab.open();
     private final Router home = lab.router("home", NatKind.NONE);
@@ -158,6 +159,26 @@ class ExitNamesIT {
         assertThat(dig("bank.example")).isEqualTo(BY_EXIT);
         assertThat(dig("+tcp", "bank.example")).isEqualTo(BY_EXIT);
         assertThat(a.check("firewall").get("result").asString()).isEqualTo("pass");
+    }
+
+    @Test
+    void aNameServerOnTheInternetKeepsItsQueriesAfterAnOutageAtTheExitNode() throws IOException {
+        LabHost chosen = lab.host("chosen");
+        answer(chosen, BY_CHOSEN);
+        useExit();
+        await(SOON, () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
+        await(SOON, "the daemon has probed the exit node",
+                () -> assertThat(world.log("dns.log")).contains("query[A] example.com"));
+
+        List.of(world, chosen).forEach(server -> server.nft(
+                "add table ip outage; add chain ip outage in { type filter hook input priority 0; policy drop; }"));
+        // A new name server is probed at once.
+        ask(a, chosen.address());
+        await(SOON.multipliedBy(2), () -> assertThat(warnings()).contains("does not answer DNS queries any more"));
+        List.of(world, chosen).forEach(server -> server.nft("delete table ip outage"));
+
+        await(SOON.multipliedBy(2), () -> assertThat(warnings()).doesNotContain("names are not found"));
+        assertThat(dig("bank.example")).isEqualTo(BY_CHOSEN);
     }
 
     @Test

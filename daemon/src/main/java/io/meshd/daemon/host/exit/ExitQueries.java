@@ -150,7 +150,10 @@ final class ExitQueries {
         }
         if (present.equals(probed)) {
             exit = exit.then(answer.exit());
-            silent = answer.silent();
+            // While the exit node's uplink is down, every server is silent, and none of them is to blame.
+            if (exit != ExitQueryAdvice.Exit.LOST) {
+                silent = answer.silent();
+            }
         }
         answer = null;
         isProbing = false;
