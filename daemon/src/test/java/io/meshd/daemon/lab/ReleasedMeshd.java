@@ -1,8 +1,12 @@
 package io.meshd.daemon.lab;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.meshd.config.files.Home;
 import io.meshd.operator.demo.SystemCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,6 +18,7 @@ import java.util.List;
  */
 public final class ReleasedMeshd {
     public static final String MISSING = "needs the earlier versions, which build/earlier-versions.sh builds";
+    private static final Duration FIRST_ANSWER_MAX = Duration.ofSeconds(15);
 
     /** The earlier versions. {@code build/earlier-versions.sh} has the same list. */
     public enum Version {
@@ -71,11 +76,23 @@ public final class ReleasedMeshd {
         return host;
     }
 
-    /** Runs {@code meshd ARGUMENTS} of that version to its end, and returns its output. */
+    /**
+     * Runs {@code meshd ARGUMENTS} of that version to its end, and returns its output.
+     *
+     * <p>On a busy machine, the first answer of a new daemon can take longer than these versions wait. So this method
+     * waits for that answer itself, and a {@code join} counts as done once it has started the daemon, which it does only
+     * after the admission.
+     */
     public String meshd(String... arguments) {
+        Path socket = Home.at(host.host().home()).socket();
+        boolean wasRunning = Files.exists(socket);
         SystemCommands.Result result = run(arguments);
-        // On a busy machine, these versions stop waiting for the inviter too early. The host has joined nevertheless.
-        return (result.err().contains("this host has joined, but") ? result : result.orThrow()).out().strip();
+        if (!wasRunning && Files.exists(socket)) {
+            Waits.await(FIRST_ANSWER_MAX, () -> assertThat(host.look("peers", Object.class)).isNotNull());
+        } else {
+            result.orThrow();
+        }
+        return result.out().strip();
     }
 
     /** Like {@link #meshd}, for a command that may fail. */
