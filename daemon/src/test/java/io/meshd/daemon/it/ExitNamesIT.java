@@ -32,6 +32,10 @@ class ExitNamesIT {
     private static final String BY_ROUTER = "192.0.2.1";
     private static final String BY_EXIT = "192.0.2.2";
     private static final String BY_CHOSEN = "192.0.2.3";
+    private static final String OUTAGE = """
+            add table ip outage
+            add chain ip outage in { type filter hook input priority 0; policy drop; }
+            """;
 
     private final Lab lab = Lab.open();
     private final Router home = lab.router("home", NatKind.NONE);
@@ -170,8 +174,7 @@ class ExitNamesIT {
         await(SOON, "the daemon has probed the exit node",
                 () -> assertThat(world.log("dns.log")).contains("query[A] example.com"));
 
-        List.of(world, chosen).forEach(server -> server.nft(
-                "add table ip outage; add chain ip outage in { type filter hook input priority 0; policy drop; }"));
+        List.of(world, chosen).forEach(server -> server.nft(OUTAGE));
         // A new name server is probed at once.
         ask(a, chosen.address());
         await(SOON.multipliedBy(2), () -> assertThat(warnings()).contains("does not answer DNS queries any more"));
@@ -179,6 +182,21 @@ class ExitNamesIT {
 
         await(SOON.multipliedBy(2), () -> assertThat(warnings()).doesNotContain("names are not found"));
         assertThat(dig("bank.example")).isEqualTo(BY_CHOSEN);
+    }
+
+    @Test
+    void aNameServerOnTheInternetGetsItsQueriesBackAfterItsOwnOutage() throws IOException {
+        LabHost chosen = lab.host("chosen");
+        answer(chosen, BY_CHOSEN);
+        chosen.nft(OUTAGE);
+        ask(a, chosen.address());
+        useExit();
+        await(SOON, this::warnings, () -> assertThat(dig("bank.example")).isEqualTo(BY_EXIT));
+        assertThat(a.check("firewall").get("result").asString()).isEqualTo("pass");
+
+        chosen.nft("delete table ip outage");
+
+        await(SOON.plusMinutes(1), this::warnings, () -> assertThat(dig("bank.example")).isEqualTo(BY_CHOSEN));
     }
 
     @Test

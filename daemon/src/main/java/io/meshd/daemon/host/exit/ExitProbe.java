@@ -22,7 +22,7 @@ final class ExitProbe implements HostMachine {
      *
      * @param exit       the addresses of the exit node; null if queries do not go there
      * @param servers    the name servers that are reached through it
-     * @param redirected those of them whose queries go to the exit node already, which would answer for them
+     * @param redirected those of them whose queries go to the exit node already
      */
     record Question(@Nullable List<IpAddress> exit, List<IpAddress> servers, Set<IpAddress> redirected) {}
 
@@ -42,12 +42,15 @@ final class ExitProbe implements HostMachine {
         Question asked = question;
         if (asked != null) {
             answer = new Answer(askExit(asked.exit), asked.servers.stream()
-                    .filter(server -> asked.redirected.contains(server)
-                            || ask(server, DnsServer.PORT) != NameServerCheck.Result.ANSWERS)
+                    .filter(server -> !answers(server, asked.redirected.contains(server)))
                     .collect(Collectors.toSet()));
             question = null;
         }
         return Result.DONE;
+    }
+
+    private boolean answers(IpAddress server, boolean isRedirected) {
+        return ask(server, isRedirected ? ExitQueryRules.PROBE_PORT : DnsServer.PORT) == NameServerCheck.Result.ANSWERS;
     }
 
     private ExitQueryAdvice.Exit askExit(@Nullable List<IpAddress> addresses) {

@@ -116,7 +116,7 @@ final class ExitQueries {
             probed = present;
             isProbing = true;
             question = new ExitProbe.Question(present.isWanted ? present.addresses : null, servers.viaExit(),
-                    loaded == null ? Set.of() : loaded.silent());
+                    loaded == null || !nftProblem.isEmpty() ? Set.of() : loaded.silent());
         }
         return isDone;
     }

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits, Set<IpAddress> silent,
         Set<String> known) {
+    /** UDP to this port of a silent server goes to its port 53, so that {@link ExitProbe} notices when it answers again. */
+    static final int PROBE_PORT = 21852;
+
     ExitQueryRules {
         uplinks = Set.copyOf(uplinks);
         exits = List.copyOf(exits);
@@ -54,6 +57,7 @@ record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits,
                 .sorted()
                 .toList();
         String toSilent = silentServers.isEmpty() ? "" : family(isV6) + " daddr " + Firewall.set(silentServers);
+        String probe = toSilent.isEmpty() ? "" : toSilent + " udp dport " + PROBE_PORT + " dnat to :53";
         // An interface-bound socket, which a link-local server needs, cannot send into the mesh.
         String bound = isV6 ? "ip6 daddr fe80::/10 accept" : "";
         String ofDaemon = "meta mark 0x" + Integer.toHexString(RoutingRule.OWN_MARK) + " accept";
@@ -65,7 +69,7 @@ record ExitQueryRules(String device, Set<String> uplinks, List<IpAddress> exits,
                 : "\nct status dnat accept\n" + reject("oifname != " + Firewall.names(new TreeSet<>(known)));
         return new Firewall.Table(family(isV6), InternetAccess.QUERIES_TABLE,
                 Firewall.chain("own", "nat hook output priority -90",
-                        List.of(ofDaemon, bound, redirect(byUplink, exit), redirect(toSilent, exit)))
+                        List.of(ofDaemon, bound, probe, redirect(byUplink, exit), redirect(toSilent, exit)))
                         + Firewall.chain("passed", "nat hook prerouting priority -90",
                                 List.of(ofPeers, "fib daddr type local accept",
                                         redirect("fib daddr . mark " + byUplink, exit), redirect(toSilent, exit)))
