@@ -67,17 +67,18 @@ public final class FakeNode implements NodeControl {
 
     /** A status with these warnings. */
     public static StatusReport status(List<String> warnings) {
-        return status(warnings, "/etc/meshd/meshd.toml");
+        return status(warnings, "/etc/meshd/meshd.toml", null);
     }
 
-    private static StatusReport status(List<String> warnings, String config) {
+    private static StatusReport status(List<String> warnings, String config, @Nullable RouterReport router) {
         return new StatusReport(new StatusReport.Program("0.1.0", StatusReport.Phase.RUNNING, 4711),
                 new StatusReport.Node("alpha", "home-net", "a".repeat(52), "mesh0", List.of("10.42.0.1/24"), "mesh",
                         false, 51821, null, false),
                 List.of("198.51.100.1:51821"),
-                new StatusReport.Nat(MappingBehaviour.ENDPOINT_INDEPENDENT, true,
+                new StatusReport.Nat(MappingBehaviour.ENDPOINT_INDEPENDENT, router == null,
                         new DhtReport(DhtReport.State.REACHED, "reached", List.of("198.51.100.1:51821"), 24, 70_000,
-                                null)),
+                                null),
+                        router),
                 new StatusReport.Files(null, config), 93_784, new StatusReport.PeerCounts(3, 2, 1, 1, 0, 0),
                 new StatusReport.RouteCounts(2, 1),
                 List.of(new StatusReport.Seed("option", "203.0.113.9:51821", "beta", "connected", THEN, null)),
@@ -112,7 +113,12 @@ public final class FakeNode implements NodeControl {
 
     /** Sets the path of the configuration that status reports. */
     public void reads(Path config) {
-        status = status(status.warnings(), config.toString());
+        status = status(status.warnings(), config.toString(), status.nat().router());
+    }
+
+    /** Puts the node behind a router that has mapped no port. */
+    public void isBehind(RouterReport router) {
+        status = status(status.warnings(), String.valueOf(status.files().configPath()), router);
     }
 
     /** Makes every request fail with this error. */

@@ -3,6 +3,7 @@ package io.meshd.operator.cli.join;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.meshd.control.AdministratorsReport;
+import io.meshd.control.RouterReport;
 import io.meshd.identity.Identity;
 import io.meshd.identity.OpenSshKey;
 import io.meshd.operator.cli.FakeDaemon;
@@ -36,6 +37,18 @@ final class InviteCommandTest {
         Shell.Outcome outcome = shell.run("invite").done();
         assertThat(outcome.out()).isEqualTo("meshd://token\n");
         assertThat(outcome.err()).contains("sudo meshd join TOKEN");
+    }
+
+    @Test
+    void saysWhatANewcomerNeedsToGetThroughTheRouter() throws IOException {
+        daemon.serve();
+        assertThat(shell.run("invite").done().err()).doesNotContain("another network");
+
+        daemon.node.isBehind(new RouterReport("192.168.1.3", false, false, List.of()));
+        assertThat(shell.run("invite").done().err()).contains("no public member that follows it as administrator",
+                "add --dht", "forward UDP port 51821", "add --meet");
+        assertThat(shell.run("invite", "--endpoint", "home.example:51821").done().err())
+                .contains("only if the router is set to forward UDP port 51821").doesNotContain("add --dht");
     }
 
     @Test
