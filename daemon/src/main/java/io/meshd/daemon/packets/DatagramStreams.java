@@ -300,7 +300,7 @@ public final class DatagramStreams implements Part, AutoCloseable {
         public void closed(DatagramStream stream, String reason) {
             LOG.log(System.Logger.Level.DEBUG, "the TCP connection to {0} has ended: {1}", log.name(relay), reason);
             if (!forget(stream)) {
-                String warning = "UDP does not reach " + log.name(relay) + ", and TCP neither: " + reason;
+                String warning = log.name(relay) + " does not answer over UDP, and TCP has failed too: " + reason;
                 if (!warning.equals(refusals.put(relay.tunnelKey(), warning))) {
                     LOG.log(System.Logger.Level.WARNING, "{0}", warning);
                 }

@@ -107,7 +107,8 @@ public final class PathDiagnosis {
         if (peer.hasEndedTrust) {
             return new Verdict(Cause.UNTRUSTED_THERE, peer.name() + " is not reached now.",
                     "It has said that it no longer trusts this host.",
-                    "A host that was removed from the mesh needs a new invitation. Otherwise, " + trustThere(),
+                    "If this host was removed from the mesh, an administrator must admit it again. Otherwise, "
+                            + trustThere(),
                     Distrust.LIKELY);
         }
         Verdict verdict = byPaths(nowNanos, peer, state);

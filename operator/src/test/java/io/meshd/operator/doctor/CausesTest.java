@@ -67,7 +67,7 @@ final class CausesTest {
         node.host.routeFaults.put("203.0.113.9", "Network is unreachable");
         node.peers.set(0, HealthyNode.peer(MemberState.ALIVE, PeersReport.Path.NONE, "No answer."));
         node.warnings.add(
-                Warning.about(WarningCode.RELAY_TCP, Warning.TCP_FAILED, "UDP does not reach beta, and TCP neither"));
+                Warning.about(WarningCode.RELAY_TCP, Warning.TCP_FAILED, "beta does not answer over UDP"));
 
         assertThat(leading()).containsExactly(Topic.DEFAULT_ROUTE);
     }
