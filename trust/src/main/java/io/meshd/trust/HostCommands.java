@@ -228,6 +228,13 @@ public final class HostCommands {
         return admit(key, entry, entry == null);
     }
 
+    /** Whether a host is out of the mesh, and administrators have voted to remove it as stolen. */
+    public boolean isRemovedAsStolen(PublicKey key) {
+        return meshes.home() instanceof LoggedMesh mesh && mesh.roster().is(key, Roster.State.REMOVED)
+                && mesh.replay().about(key).stream().anyMatch(entry -> entry.change() instanceof Change.Vote vote
+                        && vote.proposal().isTheft() && mesh.replay().effect(entry) == Replay.Effect.COUNTS);
+    }
+
     /** Ends the hold of a host. One that has expired stays so. */
     public Outcome confirm(PublicKey key) throws DecisionRefused, IOException {
         return admit(key, null, false);

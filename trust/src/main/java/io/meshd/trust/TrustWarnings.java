@@ -6,6 +6,7 @@ import io.meshd.trust.log.Change;
 import io.meshd.trust.log.DecisionSummary;
 import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.model.TrustText;
+import io.meshd.trust.preview.DecisionList;
 import io.meshd.trust.replay.LoggedMesh;
 import io.meshd.trust.replay.Mesh;
 import io.meshd.trust.replay.Replay;
@@ -142,8 +143,10 @@ final class TrustWarnings {
             if (entry.author().equals(self) && !(entry.change() instanceof Change.Amend)
                     && replay.effect(entry) == Replay.Effect.OVERRULED && isLately(lostAt(replay, entry), local.now())
                     && !isSettled(replay, entry)) {
+                DecisionSummary summary = DecisionSummary.of(entry.change(),
+                        key -> DecisionList.namesBefore(replay, key, entry).findFirst().orElseGet(() -> name(key)));
                 lost.add("another decision at the same time overruled that of this host, \""
-                        + DecisionSummary.of(entry.change(), this::name).text() + "\": see `meshd decisions`");
+                        + summary.text() + "\": see `meshd decisions`");
             }
         }
         lost.reversed().stream().limit(EACH_MAX).forEach(this::warn);

@@ -163,7 +163,7 @@ public final class DecisionHandler {
             List<Prefix> withdrawn = trust.command((keeper, local) -> new HostCommands(keeper, local)
                     .withdraw(find(keeper, local, String.valueOf(request.host())), request.networks()));
             return new DecideReport(List.of(), !withdrawn.isEmpty(), null, null,
-                    withdrawn.stream().map(Prefix::toString).toList());
+                    withdrawn.stream().map(Prefix::toString).toList(), List.of());
         }
         if (request.action() == DecideRequest.Action.LEAVE) {
             return new DecideReport(List.of(), trust.command((keeper, _) -> keeper.ephemeral().leave()), null, null);
@@ -176,6 +176,7 @@ public final class DecisionHandler {
                     ? held(keeper, local, request.host())
                     : List.of(entry != null ? entry.key() : find(keeper, local, String.valueOf(request.host())));
             List<String> names = keys.stream().map(hosts::name).toList();
+            List<String> stolen = keys.stream().filter(hosts::isRemovedAsStolen).map(hosts::name).toList();
             HostCommands.Outcome outcome = new HostCommands.Outcome(false, null);
             for (PublicKey key : keys) {
                 outcome = switch (request.action()) {
@@ -187,7 +188,8 @@ public final class DecisionHandler {
                 };
             }
             TrustFile file = outcome.file();
-            return new DecideReport(names, outcome.isDecided(), file == null ? null : file.entry().source(), null);
+            return new DecideReport(names, outcome.isDecided(), file == null ? null : file.entry().source(), null,
+                    List.of(), stolen);
         });
     }
 
@@ -339,18 +341,25 @@ public final class DecisionHandler {
             List<DecisionsReport.Decided> all = new ArrayList<>();
             for (Mesh mesh : meshes.all()) {
                 Replay replay = mesh instanceof LoggedMesh logged ? logged.replay() : null;
-                // A decision is told with the names that its hosts had then.
+                // A decision is told with the names and prefixes that its hosts had then.
                 Map<PublicKey, String> then = new HashMap<>();
+                Map<PublicKey, List<Prefix>> prefixes = new HashMap<>();
                 for (LogEntry entry : replay == null ? List.<LogEntry>of() : replay.entries()) {
                     if (entry.change() instanceof Change.Amend amend) {
                         new Policy(amend.added()).all(Statement.Device.class)
                                 .forEach(device -> then.put(device.key(), device.name()));
                     }
                     DecisionSummary summary = DecisionSummary.of(entry.change(),
-                            one -> then.computeIfAbsent(one, names));
+                            one -> then.computeIfAbsent(one, names))
+                            .withWithdrawal(entry.change(), one -> prefixes.getOrDefault(one, List.of()));
                     Replay.Effect effect = Objects.requireNonNull(replay).effect(entry);
                     switch (entry.change()) {
-                        case Change.Admit admit -> then.put(admit.host(), admit.facts().name());
+                        case Change.Admit admit -> {
+                            then.put(admit.host(), admit.facts().name());
+                            prefixes.put(admit.host(), admit.facts().prefixes());
+                        }
+                        case Change.Grant grant when effect != Replay.Effect.VOID ->
+                            prefixes.put(grant.host(), grant.prefixes());
                         case Change.Rename(PublicKey renamed, String name) when effect == Replay.Effect.COUNTS ->
                             then.put(renamed, name);
                         case Change.Invite invite when !invite.name().isEmpty() ->

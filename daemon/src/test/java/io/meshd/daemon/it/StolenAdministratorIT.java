@@ -52,6 +52,8 @@ class StolenAdministratorIT {
         beta.meshd("untrust", "gamma").orThrow();
         assertThat(beta.meshd("decisions").orThrow().out()).contains("renamed gamma to prey")
                 .doesNotContain("removed prey");
+        assertThat(beta.meshd("trust", "gamma").orThrow().err()).doesNotContain("stolen");
+        assertThat(beta.meshd("trust", "alpha").orThrow().err()).contains("alpha was removed as a stolen");
     }
 
     @Test

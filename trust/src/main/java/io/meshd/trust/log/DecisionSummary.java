@@ -82,7 +82,17 @@ public record DecisionSummary(String kind, @Nullable PublicKey host, String text
         };
     }
 
-    /** The same with all statements, for a decision that the operator confirms. */
+    /** Adds the prefixes that a grant takes away from a host that had these. Other decisions stay as they are. */
+    public DecisionSummary withWithdrawal(Change change, Function<PublicKey, List<Prefix>> before) {
+        List<Prefix> withdrawn = change instanceof Change.Grant grant
+                ? before.apply(grant.host()).stream().filter(prefix -> !grant.prefixes().contains(prefix)).toList()
+                : List.of();
+        return withdrawn.isEmpty()
+                ? this
+                : new DecisionSummary(kind, host, text + ", and withdrew " + TrustText.join(withdrawn, ", "));
+    }
+
+    /** The same as {@link #of} with all statements, for a decision that the operator confirms. */
     public static DecisionSummary inFull(Change change, Function<PublicKey, String> names) {
         return change instanceof Change.Amend amend ? of(amend, names, Integer.MAX_VALUE) : of(change, names);
     }

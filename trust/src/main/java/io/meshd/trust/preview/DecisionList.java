@@ -1,5 +1,6 @@
 package io.meshd.trust.preview;
 
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.DecisionSummary;
@@ -7,6 +8,7 @@ import io.meshd.trust.log.LogEntry;
 import io.meshd.trust.model.TrustText;
 import io.meshd.trust.policy.Statement;
 import io.meshd.trust.replay.LoggedMesh;
+import io.meshd.trust.replay.Replay;
 import io.meshd.trust.replay.Roster;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -43,22 +45,31 @@ public record DecisionList(List<String> lines, int listedBefore) {
     }
 
     /** The names that a host had before a decision, last one first. */
-    private static Stream<String> namesBefore(LoggedMesh mesh, PublicKey host, LogEntry entry) {
-        return mesh.replay().about(host).reversed().stream().filter(entry::knows).flatMap(one -> switch (one.change()) {
+    public static Stream<String> namesBefore(Replay replay, PublicKey host, LogEntry entry) {
+        return replay.about(host).reversed().stream().filter(entry::knows).flatMap(one -> switch (one.change()) {
             case Change.Admit admit -> Stream.of(admit.facts().name());
             case Change.Rename rename -> Stream.of(rename.name());
             default -> Stream.empty();
         });
     }
 
+    private static List<Prefix> prefixesBefore(LoggedMesh mesh, PublicKey host, LogEntry entry) {
+        return mesh.replay().about(host).reversed().stream().filter(entry::knows).flatMap(one -> switch (one.change()) {
+            case Change.Admit admit -> Stream.of(admit.facts().prefixes());
+            case Change.Grant grant -> Stream.of(grant.prefixes());
+            default -> Stream.empty();
+        }).findFirst().orElse(List.of());
+    }
+
     public static String text(LoggedMesh mesh, LogEntry entry) {
         Function<PublicKey, String> names = key -> Stream.concat(
-                Stream.concat(namesBefore(mesh, key, entry),
+                Stream.concat(namesBefore(mesh.replay(), key, entry),
                         Stream.ofNullable(mesh.roster().host(key)).map(Roster.Host::name)),
                 mesh.replay().policy().everDevices().stream().filter(device -> device.key().equals(key))
                         .map(Statement.Device::name))
                 .findFirst().orElse(TrustText.shortName(key));
         return entry.decision().time().truncatedTo(ChronoUnit.SECONDS) + " " + names.apply(entry.author()) + " "
-                + DecisionSummary.inFull(entry.change(), names).text();
+                + DecisionSummary.inFull(entry.change(), names)
+                        .withWithdrawal(entry.change(), host -> prefixesBefore(mesh, host, entry)).text();
     }
 }

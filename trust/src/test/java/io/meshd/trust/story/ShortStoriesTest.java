@@ -73,6 +73,18 @@ class ShortStoriesTest {
     }
 
     @Test
+    void theWarningOfALostRenameHasTheFormerName() {
+        admit(ALPHA, BETA, GAMMA);
+        step(ALPHA, Kind.ADMIN_ADD, BETA);
+        cutOff(BETA);
+        step(ALPHA, Kind.UNTRUST, GAMMA);
+        step(BETA, Kind.RENAME, GAMMA, 1);
+        heal();
+        assertThat(assertHostsAgreeWithTheModel().network.hosts.get(BETA).daemon.state.warnings()).asString()
+                .contains("overruled that of this host, \"renamed gamma to ");
+    }
+
+    @Test
     void aNewKeyByAReplacedRecoveryLineCountsOnlyAfterTheOffice() {
         admit(ALPHA, BETA, GAMMA);
         step(ALPHA, Kind.ADMIN_ADD, BETA);

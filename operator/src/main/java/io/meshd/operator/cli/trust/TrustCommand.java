@@ -129,6 +129,7 @@ public final class TrustCommand implements Command {
             files.check(entry).forEach(note -> invocation.warn(note.toString()));
             // A host of the mesh gets its file from the daemon again. All others get the operator's own.
             DecideReport report = decisions.ask(DecideRequest.of(DecideRequest.Action.ADMIT, entry));
+            warnOfTheft(invocation, report);
             String written = report == null ? null : report.file();
             file = written == null ? files.file(entry.name()) : Path.of(written);
             if (written == null) {
@@ -173,6 +174,7 @@ public final class TrustCommand implements Command {
         if (report == null) {
             return false;
         }
+        warnOfTheft(invocation, report);
         String found = report.hosts().getFirst();
         TrustEntry entry = TrustFiles.of(invocation).entries().stream().filter(one -> one.key().name().equals(found))
                 .findFirst().orElse(null);
@@ -376,6 +378,13 @@ public final class TrustCommand implements Command {
             invocation.warn(
                     "the file of " + entry.name() + " names a preshared key, which was not applied. To use it, copy "
                             + file.pskFile() + " and the file itself into authorized_keys");
+        }
+    }
+
+    private static void warnOfTheft(Invocation invocation, @Nullable DecideReport report) {
+        for (String name : report == null ? List.<String>of() : report.stolen()) {
+            invocation.warn(name + " was removed as a stolen administrator. If a thief has its key, run `meshd untrust "
+                    + name + "`, and let that machine join with a new key");
         }
     }
 
