@@ -182,8 +182,8 @@ public final class KnownPeers {
      * @param ended the keys to leave out, see {@link #ended}
      * @param notes receives messages for the operator
      */
-    public Trust join(Trust trust, Set<PublicKey> ended, Trust.Self self, Instant now, List<String> notes)
-            throws IOException {
+    public Trust join(Trust trust, Set<PublicKey> ended, Instant now, List<String> notes) throws IOException {
+        Trust.Self self = trust.self();
         List<TrustEntry> entries = new ArrayList<>();
         trust.peers().forEach(peer -> entries.add(new TrustEntry(peer.entry(), peer.source())));
         KeySuccession succession = renewedKeys.read();

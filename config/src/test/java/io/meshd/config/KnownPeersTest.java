@@ -57,7 +57,7 @@ final class KnownPeersTest {
     }
 
     private Trust join(Trust trust) throws IOException {
-        return known.join(trust, known.ended(List.of(), trust), self(), NOW, notes);
+        return known.join(trust, known.ended(List.of(), trust), NOW, notes);
     }
 
     private static TrustedPeer peer(Trust trust, String name) {

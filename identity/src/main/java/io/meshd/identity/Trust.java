@@ -21,15 +21,17 @@ public final class Trust {
     /** Fewest characters of a peer id that identify a peer. */
     public static final int PEER_ID_PREFIX_MIN = 6;
 
+    private final Self self;
     private final List<TrustedPeer> peers;
     private final List<Prefix> ownPrefixes;
     private final Map<TunnelKey, TrustedPeer> byTunnelKey = new LinkedHashMap<>();
     private final Map<PublicKey, TrustedPeer> byKey = new LinkedHashMap<>();
     private final Map<String, TrustedPeer> byName = new LinkedHashMap<>();
 
-    Trust(List<TrustedPeer> peers, List<Prefix> ownPrefixes) {
+    Trust(Self self, List<TrustedPeer> peers) {
+        this.self = self;
         this.peers = List.copyOf(peers);
-        this.ownPrefixes = List.copyOf(ownPrefixes);
+        this.ownPrefixes = List.copyOf(TrustBuilder.ownPrefixes(self));
         for (TrustedPeer peer : this.peers) {
             byTunnelKey.put(peer.tunnelKey(), peer);
             byName.put(peer.name(), peer);
@@ -38,6 +40,11 @@ public final class Trust {
                 byKey.put(key, peer);
             }
         }
+    }
+
+    /** What this trust was built with. The configuration may differ: it can have a former key of the exit node. */
+    public Self self() {
+        return self;
     }
 
     /**
@@ -57,7 +64,7 @@ public final class Trust {
                         : peer);
             }
         }
-        return left.equals(peers) ? this : new Trust(left, ownPrefixes);
+        return left.equals(peers) ? this : new Trust(self, left);
     }
 
     /**
@@ -189,7 +196,7 @@ public final class Trust {
 
     /** A set without peers. */
     public static Trust empty(Self self) {
-        return new Trust(List.of(), TrustBuilder.ownPrefixes(self));
+        return new Trust(self, List.of());
     }
 
     /** All peers, in the order in which they were trusted. */

@@ -38,7 +38,7 @@ final class TrustBuilder {
         }
         owners.contradictions(this::conflict);
         return conflicts.isEmpty()
-                ? new Trust.Consistent(new Trust(assignAddresses(owners), ownPrefixes(self)), List.copyOf(notes))
+                ? new Trust.Consistent(new Trust(self, assignAddresses(owners)), List.copyOf(notes))
                 : new Trust.Contradictory(List.copyOf(conflicts));
     }
 

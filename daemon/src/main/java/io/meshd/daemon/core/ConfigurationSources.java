@@ -190,10 +190,8 @@ public final class ConfigurationSources implements AutoCloseable {
         Trust entries = admitted == null ? reading.trust() : reading.with(admitted, clock.instant());
         Set<PublicKey> ended = open ? ended(setup, entries, warnings) : null;
         MeshPolicy policy = map.policy();
-        Trust lasting = ended == null ? entries : joined(setup, entries, ended, warnings);
-        Trust trust = MemberDevices.applied(
-                MapGrants.withEphemeral(lasting, map, config.self(setup.identity().publicKey()), clock.instant()),
-                policy, warnings);
+        Trust lasting = ended == null ? entries : joined(entries, ended, warnings);
+        Trust trust = MemberDevices.applied(MapGrants.withEphemeral(lasting, map, clock.instant()), policy, warnings);
 
         List<Overlay> overlays = config.interfaceAddresses(setup.identity().publicKey()).stream()
                 .map(address -> new Overlay(address.address(), address.length())).toList();
@@ -365,10 +363,9 @@ public final class ConfigurationSources implements AutoCloseable {
         }
     }
 
-    private Trust joined(Setup setup, Trust trust, Set<PublicKey> ended, List<String> warnings) {
+    private Trust joined(Trust trust, Set<PublicKey> ended, List<String> warnings) {
         try {
-            return known.join(trust, ended, setup.config().self(setup.identity().publicKey()), clock.instant(),
-                    warnings);
+            return known.join(trust, ended, clock.instant(), warnings);
         } catch (IOException e) {
             warnings.add("cannot read the known newcomers, so they are ignored: " + FileException.line(e));
             return trust;

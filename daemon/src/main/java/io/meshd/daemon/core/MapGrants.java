@@ -21,16 +21,17 @@ final class MapGrants {
     private MapGrants() {}
 
     /** Adds the ephemeral peers to a trust, except those that contradict it. */
-    static Trust withEphemeral(Trust trust, TrustMap map, Trust.Self self, Instant now) {
+    static Trust withEphemeral(Trust trust, TrustMap map, Instant now) {
         List<TrustEntry> added = map.ephemeral();
         if (added.isEmpty()) {
             return trust;
         }
         List<TrustEntry> all = new ArrayList<>();
         trust.peers().forEach(peer -> all.add(new TrustEntry(peer.entry(), peer.source())));
-        Set<TunnelKey> disputed = Trust.disputed(self, Stream.concat(all.stream(), added.stream()).toList(), now);
+        Set<TunnelKey> disputed = Trust.disputed(trust.self(), Stream.concat(all.stream(), added.stream()).toList(),
+                now);
         added.stream().filter(entry -> !disputed.contains(entry.key().tunnelKey())).forEach(all::add);
-        return Trust.build(self, all, now) instanceof Trust.Consistent(Trust whole, var _) ? whole : trust;
+        return Trust.build(trust.self(), all, now) instanceof Trust.Consistent(Trust whole, var _) ? whole : trust;
     }
 
     /** The grants of the hosts on hold. They may still relay, because others may be reached only through them. */

@@ -60,7 +60,7 @@ final class NewcomerPolicyTest {
     }
 
     private Trust joined() throws IOException {
-        return known.join(Trust.empty(SELF), known.ended(List.of(), Trust.empty(SELF)), SELF, NOW, new ArrayList<>());
+        return known.join(Trust.empty(SELF), known.ended(List.of(), Trust.empty(SELF)), NOW, new ArrayList<>());
     }
 
     @Test
