@@ -28,6 +28,25 @@ class RemovalIT {
     private final LabMesh mesh = new LabMesh();
 
     @Test
+    @Tag("nightly")
+    void replacementEndsTheTrustInAHostThatWasAddedByHand() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost beta = mesh.join(alpha, "beta");
+        MeshdHost nas = mesh.found("nas");
+        nas.trust(alpha, "--introducer", "--seed", alpha.seed());
+        alpha.trust(nas);
+        mesh.awaitReach("at first", nas, alpha);
+
+        String invitation = alpha.meshd("invite", "--replace", "nas", "--yes").orThrow().out().strip();
+
+        mesh.awaitOut("after the invitation", LIMIT, List.of(nas), List.of(alpha, beta));
+        MeshdHost next = new MeshdHost(mesh.lab().host("next"), "");
+        next.meshd("join", invitation).orThrow();
+        mesh.awaitReach("after the join", mesh.add(next), beta);
+        mesh.awaitName(next, "nas", List.of(alpha, beta));
+    }
+
+    @Test
     @Tag("story")
     void removalOutlivesCommandsOnMembersAndARestore() throws IOException {
         MeshdHost alpha = mesh.found("alpha");

@@ -28,6 +28,7 @@ import io.meshd.operator.cli.trust.AdminCommand;
 import io.meshd.operator.cli.trust.MeshDecisions;
 import io.meshd.operator.cli.trust.PolicyNotes;
 import io.meshd.operator.cli.trust.TrustFiles;
+import io.meshd.operator.cli.trust.UntrustCommand;
 import io.meshd.trust.log.Change;
 import io.meshd.trust.log.DecisionSummary;
 import java.io.IOException;
@@ -115,6 +116,10 @@ public final class InviteCommand implements Command {
                 && (Files.isDirectory(out) || !Files.isWritable(out.resolveSibling("")))) {
             throw CommandException.failed("nothing has changed, because the invitation cannot be written to " + out);
         }
+        String replaced = request.replaces() ? name : null;
+        if (replaced != null) {
+            UntrustCommand.requireRemovable(invocation, replaced);
+        }
         if (request.replaces() && Prompt.isPossible(invocation) && TrustFiles.of(invocation).names().contains(name)
                 && !Prompt.confirms(invocation, "The present " + name + " is removed from the mesh now. Continue?")) {
             throw CommandException.failed("nothing has changed");
@@ -126,6 +131,9 @@ public final class InviteCommand implements Command {
                             + "one");
         }
         InviteReport report = invocation.daemon().ask(request, InviteReport.class);
+        if (replaced != null) {
+            UntrustCommand.removeOwnFiles(invocation, replaced);
+        }
         List<String> inviters = LocalInvitation.inviters(report.token());
         if (request.isReusable() && inviters.isEmpty()) {
             throw CommandException.failed("the running daemon is of an earlier version, and has made an invitation for "

@@ -6,6 +6,7 @@ import io.meshd.config.KnownPeers;
 import io.meshd.config.RenewedKeys;
 import io.meshd.config.Revocations;
 import io.meshd.config.files.AtomicFile;
+import io.meshd.config.files.EditLock;
 import io.meshd.config.files.FileException;
 import io.meshd.config.files.Home;
 import io.meshd.control.AdministratorsReport;
@@ -164,11 +165,7 @@ public final class UntrustCommand implements Command {
                 return new Ended(newcomer, List.of(newcomers.file().toString()), false, null);
             }
         }
-        List<TrustEntry> configured = entries.stream().filter(entry -> files.path(entry) == null).toList();
-        if (!configured.isEmpty()) {
-            throw CommandException.failed(text + " is trusted by the configuration: remove it from "
-                    + configured.getFirst().source() + " and run `meshd reload`");
-        }
+        requireFiles(files, text, entries);
         // If the key has several entries, only what all of them grant was valid.
         TrustedPeer former = entries.isEmpty()
                 ? null
@@ -240,6 +237,39 @@ public final class UntrustCommand implements Command {
                     + "invitation can admit it again");
         }
         return new Ended(names.getFirst(), removed, decided != null && decided.everywhere(), delivery);
+    }
+
+    /** Refuses a peer that the configuration trusts, because no command removes it there. */
+    public static void requireRemovable(Invocation invocation, String name)
+            throws CommandException, ConfigException, IOException {
+        TrustFiles files = TrustFiles.of(invocation);
+        requireFiles(files, name, files.find(name).entries());
+    }
+
+    private static void requireFiles(TrustFiles files, String name, List<TrustEntry> entries) throws CommandException {
+        List<TrustEntry> configured = entries.stream().filter(entry -> files.path(entry) == null).toList();
+        if (!configured.isEmpty()) {
+            throw CommandException.failed(name + " is trusted by the configuration: remove it from "
+                    + configured.getFirst().source() + " and run `meshd reload`");
+        }
+    }
+
+    /** Ends the operator's own trust in a host that the mesh has just removed. The daemon deletes only its own files. */
+    public static void removeOwnFiles(Invocation invocation, String name)
+            throws CommandException, ConfigException, IOException, InterruptedException {
+        try (EditLock _ = EditLock.acquire(invocation.home(), EditLock.PATIENCE); EndDelay _ = EndDelay.begin()) {
+            TrustFiles files = TrustFiles.of(invocation);
+            TrustFiles.Found found = files.find(name);
+            if (found.keys().isEmpty() || (found.broken().isEmpty()
+                    && found.entries().stream().allMatch(files::isDaemons))) {
+                return;
+            }
+            // Without the entry in the list, the decision of the mesh keeps the key out.
+            IOException _ = remember(invocation.home(), found.keys(), files.now());
+            List<String> removed = new ArrayList<>();
+            remove(files, found, removed);
+            removed.forEach(file -> invocation.note("removed " + file));
+        }
     }
 
     /** The keys that are untrusted here from now on. The log has an administrator's removal of a device, and can undo it. */
