@@ -4,6 +4,7 @@ import io.meshd.config.files.Home;
 import io.meshd.config.files.PidFile;
 import io.meshd.daemon.core.StateFiles;
 import io.meshd.daemon.host.dns.DevicePort;
+import io.meshd.daemon.host.dns.HostsEntries;
 import io.meshd.daemon.host.dns.NamePort;
 import io.meshd.daemon.host.gateway.GatewayChanges;
 import io.meshd.daemon.host.kernel.KernelFilter;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Removes what a killed daemon has left in the kernel, without its configuration, which may be broken: the kernel's
@@ -52,7 +54,7 @@ public final class KernelRemains {
     }
 
     /**
-     * Removes the routes and the rules for names, as a daemon does when it stops. Not for a start: until then, these
+     * Removes the routes, and the rules and hosts entries for names, as a daemon does when it stops. Not for a start: until then, these
      * routes keep packets for the mesh from taking another route.
      *
      * @param home the first network
@@ -66,7 +68,8 @@ public final class KernelRemains {
         for (String network : home.networks()) {
             prefixes.addAll(StateFiles.routesOf(home.network(network)));
         }
-        try (HostNftables nftables = new HostNftables()) {
+        try (HostNftables nftables = new HostNftables(); Netlink netlink = Netlink.open()) {
+            HostsEntries.of(home).removeExcept(netlink.links().stream().map(Link::name).collect(Collectors.toSet()));
             return removeRoutesAndNames(prefixes, nftables);
         }
     }

@@ -243,9 +243,12 @@ class RoutesIT {
     @Test
     void downRemovesWhatAKilledDaemonLeft() {
         a.host().run("ip", "route", "add", "default", "via", lab.host("gateway").address()).orThrow();
+        a.host().makeOrdinary();
         trust(PREFIX);
         a.up();
         awaitWay(ADDRESS, "No route to host");
+        await(Duration.ofSeconds(10),
+                () -> assertThat(a.host().run("cat", "/etc/hosts").out()).contains(a.name() + ".mesh"));
         a.kill9();
         a.host().run("nft", "table netdev meshd_names_mesh0; table inet meshd_devices_mesh0; "
                 + "table netdev meshd_names_eth0").orThrow();
@@ -254,6 +257,7 @@ class RoutesIT {
 
         assertThat(way(ADDRESS)).contains("eth0");
         assertThat(a.host().run("nft", "list", "tables").out()).isEqualTo("table netdev meshd_names_eth0\n");
+        assertThat(a.host().run("cat", "/etc/hosts").out()).isEqualTo("127.0.0.1 localhost\n");
     }
 
     /** Routes and rules in the form that earlier versions left behind when they were killed. */

@@ -150,10 +150,15 @@ public final class HostsFile {
 
     /** Removes the lines for all interfaces. */
     public void clear() throws IOException {
-        for (String device : ownLines().stream().filter(line -> line.matches(".*" + MARK + "\\S+"))
-                .map(line -> line.replaceFirst(".* ", "")).distinct().toList()) {
+        for (String device : devices()) {
             write(device, List.of());
         }
+    }
+
+    /** The interfaces that the file has lines for. */
+    public List<String> devices() throws IOException {
+        return ownLines().stream().filter(line -> line.matches(".*" + MARK + "\\S+"))
+                .map(line -> line.replaceFirst(".* ", "")).distinct().toList();
     }
 
     /** Reads a file line by line, with the ends of the lines. A very long line comes in pieces. */

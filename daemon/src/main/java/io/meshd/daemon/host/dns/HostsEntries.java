@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -145,10 +146,19 @@ public final class HostsEntries {
 
     /** Removes the lines. */
     void end() {
-        String name = device;
-        if (name == null || isShared) {
-            return;
+        if (device != null && !isShared) {
+            remove(device);
         }
+    }
+
+    /** Removes the lines that killed daemons have left: those of other interfaces than these. */
+    public void removeExcept(Set<String> interfaces) throws IOException {
+        if (!isShared) {
+            file.devices().stream().filter(name -> !interfaces.contains(name)).forEach(this::remove);
+        }
+    }
+
+    private void remove(String name) {
         try {
             if (requests == null) {
                 file.write(name, List.of());
