@@ -47,6 +47,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -344,6 +345,8 @@ public final class DecisionHandler {
                 // A decision is told with the names and prefixes that its hosts had then.
                 Map<PublicKey, String> then = new HashMap<>();
                 Map<PublicKey, List<Prefix>> prefixes = new HashMap<>();
+                UnaryOperator<PublicKey> present = one -> Optional.ofNullable(mesh.roster().host(one))
+                        .map(Roster.Host::key).orElse(one);
                 for (LogEntry entry : replay == null ? List.<LogEntry>of() : replay.entries()) {
                     if (entry.change() instanceof Change.Amend amend) {
                         new Policy(amend.added()).all(Statement.Device.class)
@@ -351,15 +354,16 @@ public final class DecisionHandler {
                     }
                     DecisionSummary summary = DecisionSummary.of(entry.change(),
                             one -> then.computeIfAbsent(one, names))
-                            .withWithdrawal(entry.change(), one -> prefixes.getOrDefault(one, List.of()));
+                            .withWithdrawal(entry.change(),
+                                    one -> prefixes.getOrDefault(present.apply(one), List.of()));
                     Replay.Effect effect = Objects.requireNonNull(replay).effect(entry);
                     switch (entry.change()) {
                         case Change.Admit admit -> {
                             then.put(admit.host(), admit.facts().name());
-                            prefixes.put(admit.host(), admit.facts().prefixes());
+                            prefixes.put(present.apply(admit.host()), admit.facts().prefixes());
                         }
                         case Change.Grant grant when effect != Replay.Effect.VOID ->
-                            prefixes.put(grant.host(), grant.prefixes());
+                            prefixes.put(present.apply(grant.host()), grant.prefixes());
                         case Change.Rename(PublicKey renamed, String name) when effect == Replay.Effect.COUNTS ->
                             then.put(renamed, name);
                         case Change.Invite invite when !invite.name().isEmpty() ->

@@ -180,7 +180,6 @@ class GatewayIT extends GatewayLab {
         await(SOON, () -> assertThat(alpha.meshd("doctor").out()).contains("meshd approve office --remove")
                 .doesNotContainPattern("(WARN|FAIL) +(routes|prefixes|sources)"));
         assertThat(alpha.meshd("approve", "office", "--remove").orThrow().out()).contains("no longer reaches " + LAN);
-        assertThat(alpha.meshd("decisions").orThrow().out()).contains("and withdrew " + LAN);
         await(SOON, () -> assertThat(alpha.json("routes").toString()).doesNotContain(LAN));
         assertThat(alpha.pings(office.overlay(false))).isTrue();
     }

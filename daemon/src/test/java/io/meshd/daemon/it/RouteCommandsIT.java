@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Routes do what the commands said. Alpha is the administrator, and office a gateway and an exit node. */
@@ -57,6 +58,36 @@ class RouteCommandsIT {
         await(SOON, () -> assertSucceeds(alpha.meshd("exit", "office")));
         await(SOON, () -> assertThat(warnings(alpha)).doesNotContain("no connection to the internet"));
         assertThat(alpha.json("status").at("/overview/exit_node/available").asBoolean()).isTrue();
+    }
+
+    @Test
+    @Tag("nightly")
+    void exitNodeWithANewKeyStaysInUseBesideAnEphemeralHost() {
+        await(SOON, () -> assertSucceeds(alpha.meshd("exit", "office")));
+        renewOffice();
+
+        join(beta, "--uses", "2", "--group", "jobs", "--ephemeral");
+
+        await(SOON, () -> assertThat(alpha.meshd("peers").out()).contains("beta (ephemeral)"));
+        await(SOON, () -> assertThat(alpha.json("status").at("/overview/exit_node/available").asBoolean()).isTrue());
+        assertThat(warnings(alpha)).doesNotContain("no connection to the internet");
+    }
+
+    @Test
+    @Tag("nightly")
+    void decisionsNameALanThatIsWithdrawnAfterItsGatewayGotANewKey() {
+        shareLan();
+        renewOffice();
+
+        alpha.meshd("approve", "office", "--remove").orThrow();
+
+        assertThat(alpha.meshd("decisions").orThrow().out()).contains("and withdrew " + LAN);
+    }
+
+    private void renewOffice() {
+        office.meshd("identity", "renew").orThrow();
+        String renewed = office.json("status").get("peer_id").asString();
+        await(SOON, () -> assertThat(alpha.json("peers").toString()).contains(renewed));
     }
 
     /** Gives office a LAN with a printer, which the mesh reaches. */
