@@ -217,7 +217,7 @@ final class ServiceSocket implements AutoCloseable {
             }
         }
         if (directory.uid != ROOT && socket.uid != directory.uid) {
-            throw new Refused(socket.name + " belongs to " + socket.owner.getName() + ", but "
+            throw new Refused(socket.name + " belongs to " + socket.owner.getName() + ", but the user "
                     + directory.owner.getName() + " can replace it",
                     "If it is the right socket, give it to " + directory.owner.getName() + ", or " + move);
         }

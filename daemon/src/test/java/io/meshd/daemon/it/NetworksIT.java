@@ -55,6 +55,7 @@ class NetworksIT {
         assertThat(joined).contains("desk has answered");
         JsonNode status = alpha.json("status");
         Schemas.requireValid("status", status.toString());
+        Schemas.requireValid("log", alpha.json("log").toString());
         JsonNode office = status.get("networks").get(0);
         assertThat(office.get("network").asString()).isEqualTo("office");
         assertThat(office.get("interface").asString()).isEqualTo("mesh-office");

@@ -29,8 +29,8 @@ final class Conventions {
         Map<String, String> meanings = new LinkedHashMap<>();
         meanings.put(Integer.toString(ExitStatus.DONE), "Done.");
         meanings.put(Integer.toString(ExitStatus.FAILED),
-                "The operation failed, or its output could not be written. One line on standard error says why, and "
-                        + "what to do next.");
+                "The operation failed, the daemon refused a rule or a name, or the output could not be written. "
+                        + "One line on standard error says why, and what to do next.");
         meanings.put(Integer.toString(ExitStatus.USAGE),
                 "Wrong usage, or an invalid value or configuration. The message names the file, line and key, and "
                         + "what is expected.");
