@@ -7,7 +7,7 @@ import io.meshd.nat.dht.Krpc;
 import io.meshd.nat.rendezvous.InvitationCaller;
 import io.meshd.nat.search.RecentFlows;
 import io.meshd.netio.dns.HostResolver;
-import io.meshd.netio.host.OwnMark;
+import io.meshd.netio.exit.OwnMark;
 import io.meshd.protocol.Frame;
 import io.meshd.protocol.invitation.DhtHint;
 import io.meshd.protocol.invitation.InvitationToken;

@@ -8,7 +8,7 @@ import io.meshd.identity.IpAddress;
 import io.meshd.identity.PublicKey;
 import io.meshd.netio.dns.HostResolver;
 import io.meshd.netio.dns.Nat64Prefix;
-import io.meshd.netio.host.OwnMark;
+import io.meshd.netio.exit.OwnMark;
 import io.meshd.node.guests.JoinClient;
 import io.meshd.protocol.Contact;
 import io.meshd.protocol.Endpoint;

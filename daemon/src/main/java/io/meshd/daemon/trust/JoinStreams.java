@@ -11,7 +11,7 @@ import io.meshd.identity.Parsed;
 import io.meshd.identity.TunnelKey;
 import io.meshd.netio.EventLoops;
 import io.meshd.netio.dns.HostResolver;
-import io.meshd.netio.host.OwnMark;
+import io.meshd.netio.exit.OwnMark;
 import io.meshd.protocol.Endpoint;
 import io.netty.channel.EventLoopGroup;
 import java.util.Map;

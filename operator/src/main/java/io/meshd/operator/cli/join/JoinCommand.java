@@ -244,18 +244,12 @@ public final class JoinCommand implements Command {
     JoinAnswer call(Invocation invocation, InvitationToken token, Joining joining, @Nullable Duration patience)
             throws IOException, InterruptedException {
         Config config = joining.config();
-        JoinAnswer answer = runner.call(token, joining.question(token),
+        return runner.call(token, joining.question(token),
                 new JoinSettings(config.nat().proxy(),
                         Objects.requireNonNullElse(patience,
                                 token.reuse() == null ? CONTACT_MAX : REUSABLE_CONTACT_MAX),
                         patience == null ? DhtJoining.patience(invocation, token, config) : Duration.ZERO,
                         config.nat().dhtBootstrap()));
-        if (patience == null && config.gateway().exit() != null
-                && (answer instanceof JoinAnswer.Silence || answer instanceof JoinAnswer.DhtSilence)) {
-            invocation.warn("this host has chosen an exit node, and has no internet while that is not reached: "
-                    + "run `meshd exit off`, and try again");
-        }
-        return answer;
     }
 
     /** Writes configuration and trust. The administrator that has answered is the inviter of the result. */

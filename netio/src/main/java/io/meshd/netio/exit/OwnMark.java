@@ -1,6 +1,11 @@
-package io.meshd.netio.host;
+package io.meshd.netio.exit;
 
+import io.meshd.netio.Capabilities;
+import io.meshd.netio.NativeAccess;
 import io.meshd.netio.SocketOptions;
+import io.meshd.netio.host.Container;
+import io.meshd.netio.host.ListeningSocket;
+import io.meshd.netio.netlink.Netlink;
 import io.meshd.netio.netlink.RoutingRule;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -11,13 +16,27 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Gives the sockets of a command the daemon's firewall mark, where no other packet leaves: see {@link Container}. */
+/**
+ * Gives the sockets of a command the daemon's firewall mark where no other packet may leave: behind the kill switch of an
+ * exit node, and in a {@link Container} that has only the mesh.
+ */
 public final class OwnMark {
     private OwnMark() {}
 
     /** The mark that the sockets of this process need; 0 for none. */
     public static int needed() {
-        return Container.isThisMeshOnly() ? RoutingRule.OWN_MARK : 0;
+        return Container.isThisMeshOnly() || mayBypassExitNode() ? RoutingRule.OWN_MARK : 0;
+    }
+
+    private static boolean mayBypassExitNode() {
+        if (!NativeAccess.isAvailable()) {
+            return false;
+        }
+        try (Netlink netlink = Netlink.open()) {
+            return Capabilities.hasNetAdmin() && netlink.rules().stream().anyMatch(DefaultRoutes::isIntoMesh);
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     /** Opens a channel at a free port, with the {@link #needed} mark. */
