@@ -69,8 +69,10 @@ public final class KernelRemains {
             prefixes.addAll(StateFiles.routesOf(home.network(network)));
         }
         try (HostNftables nftables = new HostNftables(); Netlink netlink = Netlink.open()) {
-            HostsEntries.of(home).removeExcept(netlink.links().stream().map(Link::name).collect(Collectors.toSet()));
-            return removeRoutesAndNames(prefixes, nftables);
+            // With an exit node, the interface outlasts its daemon, but has no carrier.
+            boolean hadNames = HostsEntries.of(home).removeExcept(
+                    netlink.links().stream().filter(Link::hasCarrier).map(Link::name).collect(Collectors.toSet()));
+            return removeRoutesAndNames(prefixes, nftables) || hadNames;
         }
     }
 

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
@@ -86,6 +87,28 @@ class ExitChoiceIT {
         await(SOON, "while wg-quick runs", () -> assertThat(way.get()).contains("eth0"));
         a.host().run("ip", "rule", "del", "table", "51820").orThrow();
         await(SOON, () -> assertThat(way.get()).contains("mesh0"));
+    }
+
+    @Test
+    @Tag("nightly")
+    void hostJoinsAgainBehindItsKillSwitchAndDownEndsItsNames() {
+        a.host().makeOrdinary();
+        gate.up();
+        a.meshd("join", LabMesh.invite(gate, "a")).orThrow();
+        gate.meshd("claim", "0.0.0.0/0").orThrow();
+        await(SOON, () -> assertSucceeds(a.meshd("exit", "gate")));
+        await(SOON, this::assertThroughGate);
+        gate.meshd("untrust", "a").orThrow();
+        await(SOON, () -> assertThat(a.pings(world.address())).isFalse());
+
+        a.meshd("join", "--yes", LabMesh.invite(gate, "a")).orThrow();
+
+        await(SOON, this::assertThroughGate);
+        await(SOON, () -> assertThat(a.host().run("cat", "/etc/hosts").out()).contains("gate.mesh"));
+        a.kill9();
+        a.meshd("down").orThrow();
+        assertThat(a.host().run("cat", "/etc/hosts").out()).doesNotContain(".mesh");
+        assertThat(a.pings(world.address())).as("the kill switch stays").isFalse();
     }
 
     @Test

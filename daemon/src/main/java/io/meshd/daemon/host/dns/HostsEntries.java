@@ -151,11 +151,14 @@ public final class HostsEntries {
         }
     }
 
-    /** Removes the lines that killed daemons have left: those of other interfaces than these. */
-    public void removeExcept(Set<String> interfaces) throws IOException {
-        if (!isShared) {
-            file.devices().stream().filter(name -> !interfaces.contains(name)).forEach(this::remove);
+    /** Removes the lines that killed daemons have left: those of other interfaces than these. Returns whether it did. */
+    public boolean removeExcept(Set<String> interfaces) throws IOException {
+        if (isShared) {
+            return false;
         }
+        List<String> before = file.devices();
+        before.stream().filter(name -> !interfaces.contains(name)).forEach(this::remove);
+        return !file.devices().equals(before);
     }
 
     private void remove(String name) {
