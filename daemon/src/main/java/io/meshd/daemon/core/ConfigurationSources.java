@@ -242,7 +242,7 @@ public final class ConfigurationSources implements AutoCloseable {
                 ExitGrants.of(config, setup.store(), ExitGrants.read(home.state().resolve(StateFiles.EXITS))),
                 Stream.of(Warning.all(WarningCode.TRUST_FILE, reading.warnings()),
                         config.warnings().stream().map(ConfigurationSources::warning).toList(),
-                        Warning.all(WarningCode.TRUST, warnings),
+                        Warning.all(WarningCode.TRUST, warnings), ProxyExitCheck.warnings(config, trust, map),
                         PolicyChecks.warnings(map, parties, trust, self, config.names().domain(), clock.instant()))
                         .flatMap(List::stream).toList());
     }

@@ -77,6 +77,17 @@ final class ConfigurationSourcesTest {
     }
 
     @Test
+    void hostInUserSpaceIsWarnedWhenItsExitNodeIsGone() throws Exception {
+        Files.writeString(home.config(), "[tun]\nuserspace = true\n[gateway]\nexit = \"" + gamma.peerId() + "\"\n");
+        trust("");
+        assertThat(load().warnings()).isEmpty();
+
+        Files.delete(file("gamma"));
+
+        assertThat(load().warnings()).singleElement().asString().contains("the exit node is no longer trusted");
+    }
+
+    @Test
     void endedTrustStaysEnded() throws Exception {
         Revocations.of(home).add(Set.of(beta, gamma), NOW);
         assertThat(letIn()).isEmpty();
