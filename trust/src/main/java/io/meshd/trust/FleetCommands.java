@@ -2,6 +2,7 @@ package io.meshd.trust;
 
 import io.meshd.identity.AuthorizedKey;
 import io.meshd.identity.Expiry;
+import io.meshd.identity.Prefix;
 import io.meshd.identity.PublicKey;
 import io.meshd.identity.TrustEntry;
 import io.meshd.protocol.Frame;
@@ -208,9 +209,12 @@ public final class FleetCommands {
                     (yields ? other.facts().named(other.host().peerId()) : other.facts()).entry(),
                     EphemeralHosts.SOURCE));
         }
+        List<Prefix> addresses = terms.isEphemeral()
+                ? admission.freeAddress(key)
+                : new HostCommands(keeper, local).addresses(key, admission);
         AuthorizedKey.Member entry;
         switch (admission.judge(new Admission.Wanted(key, join.name(),
-                join.isChosen() ? Admission.Naming.CHOSEN : Admission.Naming.NUMBERED, admission.freeAddress(key),
+                join.isChosen() ? Admission.Naming.CHOSEN : Admission.Naming.NUMBERED, addresses,
                 terms.relay(), false, null), fleet.created())) {
             case Admission.Fits fits -> entry = terms.trustSeconds() == 0
                     ? fits.entry()

@@ -235,6 +235,24 @@ public final class HostCommands {
                         && vote.proposal().isTheft() && mesh.replay().effect(entry) == Replay.Effect.COUNTS);
     }
 
+    /**
+     * The prefixes for a newcomer whose invitation has none. A former member that has renewed its key gets its addresses
+     * back, because it still uses those of an earlier key. For all others, see {@link Admission#freeAddress}.
+     */
+    public List<Prefix> addresses(PublicKey key, Admission admission) {
+        Mesh mesh = meshes.inviting();
+        Roster.Host host = mesh == null ? null : mesh.roster().host(key);
+        TrustFile file = local.file(key);
+        if (host == null || !host.key().equals(key) || (file != null && !file.entry().isExpired(local.now()))) {
+            return admission.freeAddress(key);
+        }
+        OverlayAddresses ranges = local.host().ranges();
+        Set<Prefix> former = host.keys().stream().filter(one -> !one.equals(key))
+                .flatMap(one -> ranges.of(one).stream()).map(Prefix::host).collect(Collectors.toSet());
+        List<Prefix> kept = host.facts(ranges).prefixes().stream().filter(former::contains).toList();
+        return kept.isEmpty() ? admission.freeAddress(key) : kept;
+    }
+
     /** Ends the hold of a host. One that has expired stays so. */
     public Outcome confirm(PublicKey key) throws DecisionRefused, IOException {
         return admit(key, null, false);

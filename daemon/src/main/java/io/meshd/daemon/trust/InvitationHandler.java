@@ -560,7 +560,7 @@ public final class InvitationHandler {
                 : isChosen ? Admission.Naming.CHOSEN : Admission.Naming.NUMBERED;
         // Nor can it learn another address.
         List<Prefix> prefixes = invited.prefixes().isEmpty() && place == null
-                ? admission.freeAddress(join.newcomer())
+                ? hosts.addresses(join.newcomer(), admission)
                 : invited.prefixes();
         Admission.Wanted newcomer = new Admission.Wanted(join.newcomer(), wanted, naming, prefixes, invited.relay(),
                 false, place);

@@ -55,6 +55,27 @@ class RenewIT {
     }
 
     @Test
+    @Tag("nightly")
+    void removedHostReturnsWithItsAddressesByEachKindOfInvitation() {
+        MeshdHost alpha = host("alpha");
+        alpha.up();
+        MeshdHost beta = joined(alpha, "beta");
+        List<String> addresses = addresses(beta);
+        beta.meshd("identity", "renew").orThrow();
+        String peerId = beta.json("status").get("peer_id").asString();
+        awaitNewKey(alpha, "beta", peerId, addresses);
+
+        for (String uses : List.of("1", "5")) {
+            alpha.meshd("untrust", "beta").orThrow();
+            await(LIMIT, () -> assertThat(peer(alpha, "beta").isMissingNode()).isTrue());
+
+            beta.meshd("join", alpha.meshd("invite", "--uses", uses).orThrow().out().strip()).orThrow();
+
+            awaitNewKey(alpha, "beta", peerId, addresses);
+        }
+    }
+
+    @Test
     void invitedHostKeepsNameAddressesAndGrants() {
         MeshdHost alpha = host("alpha");
         alpha.up();
