@@ -31,7 +31,7 @@ public final class RenameCommand implements Command {
         return CommandSpec.of("rename", "Give a host or device another name.")
                 .taking("NAME NEW", 2, 2)
                 .saying("On an administrator of the mesh, the new name applies on all hosts, and the",
-                        "host itself takes it. On others, only this host uses it.")
+                        "host itself takes it if its node.name was the former one. On others, only this host uses it.")
                 .reporting()
                 .example("sudo meshd rename raspberrypi attic", "the host raspberrypi is attic from now on")
                 .example("sudo meshd rename k3vqmzpa attic", "by the beginning of its key");
