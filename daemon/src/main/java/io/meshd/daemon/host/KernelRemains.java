@@ -54,8 +54,8 @@ public final class KernelRemains {
     }
 
     /**
-     * Removes the routes, and the rules and hosts entries for names, as a daemon does when it stops. Not for a start: until then, these
-     * routes keep packets for the mesh from taking another route.
+     * Removes the routes, and the rules and hosts entries for names, as a daemon does when it stops. Not for a
+     * start: until then, these routes keep packets for the mesh from taking another route.
      *
      * @param home the first network
      * @return whether there were any

@@ -1,5 +1,6 @@
 package io.meshd.daemon.it;
 
+import static io.meshd.daemon.lab.LabAssertions.assertFails;
 import static io.meshd.daemon.lab.LabAssertions.assertSucceeds;
 import static io.meshd.daemon.lab.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -99,7 +100,7 @@ class ExitChoiceIT {
         await(SOON, () -> assertSucceeds(a.meshd("exit", "gate")));
         await(SOON, this::assertThroughGate);
         gate.meshd("untrust", "a").orThrow();
-        await(SOON, () -> assertThat(a.pings(world.address())).isFalse());
+        await(SOON, () -> assertFails(a.ping(world.address())));
 
         a.meshd("join", "--yes", LabMesh.invite(gate, "a")).orThrow();
 

@@ -67,7 +67,7 @@ class RenewIT {
 
         for (String uses : List.of("1", "5")) {
             alpha.meshd("untrust", "beta").orThrow();
-            await(LIMIT, () -> assertThat(peer(alpha, "beta").isMissingNode()).isTrue());
+            await(LIMIT, () -> assertThat(alpha.json("peers").get("peers")).isEmpty());
 
             beta.meshd("join", alpha.meshd("invite", "--uses", uses).orThrow().out().strip()).orThrow();
 

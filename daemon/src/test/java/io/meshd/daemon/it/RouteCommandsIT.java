@@ -69,7 +69,8 @@ class RouteCommandsIT {
         join(beta, "--uses", "2", "--group", "jobs", "--ephemeral");
 
         await(SOON, () -> assertThat(alpha.meshd("peers").out()).contains("beta (ephemeral)"));
-        await(SOON, () -> assertThat(alpha.json("status").at("/overview/exit_node/available").asBoolean()).isTrue());
+        await(SOON, () -> assertThat(alpha.json("status").at("/overview/exit_node").toString())
+                .contains("\"available\":true"));
         assertThat(warnings(alpha)).doesNotContain("no connection to the internet");
     }
 
