@@ -152,13 +152,17 @@ public final class HostsEntries {
     }
 
     /** Removes the lines that killed daemons have left: those of other interfaces than these. Returns whether it did. */
-    public boolean removeExcept(Set<String> interfaces) throws IOException {
-        if (isShared) {
+    public boolean removeExcept(Set<String> interfaces) {
+        try {
+            List<String> left = isShared
+                    ? List.of()
+                    : file.devices().stream().filter(name -> !interfaces.contains(name)).toList();
+            left.forEach(this::remove);
+            return !left.isEmpty() && !file.devices().containsAll(left);
+        } catch (IOException _) {
+            // No daemon can have written a file that cannot be read.
             return false;
         }
-        List<String> before = file.devices();
-        before.stream().filter(name -> !interfaces.contains(name)).forEach(this::remove);
-        return !file.devices().equals(before);
     }
 
     private void remove(String name) {
