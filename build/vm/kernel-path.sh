@@ -131,6 +131,7 @@ for round in first second; do
     wait $!
     tell "gap-restored-$round $(longest_gap)"
 done
+tail -n 40 "$homes"/{alpha,beta}/log
 
 key=$(cat "$homes/beta.pub")
 knows_beta() { in_host alpha wg show mesh0k peers | grep -qF "$key"; }

@@ -164,7 +164,10 @@ final class KernelCarriers {
                 carrier.fail(nowNanos);
             }
             carrier.packets = candidate.packets();
-            KernelPeer peer = peer(carrier, candidate);
+            // During the backoff the kernel is silent. Otherwise the peer would return to it alone, fail and back off
+            // in turn, and the two might never meet there again.
+            InetSocketAddress endpoint = carrier.isBackingOff(nowNanos) ? null : candidate.endpoint();
+            KernelPeer peer = peer(carrier, candidate, endpoint);
             if (!peer.equals(carrier.known)) {
                 boolean hasNewEndpoint = carrier.known == null
                         || !Objects.equals(peer.endpoint(), carrier.known.endpoint());
@@ -173,7 +176,7 @@ final class KernelCarriers {
                 changed.add(hasNewEndpoint || isUnproven ? peer : peer.whereItIs());
                 carrier.known = peer;
                 carrier.isAtFormerPort = false;
-            } else if (owesKeepalive && candidate.endpoint() != null
+            } else if (owesKeepalive && endpoint != null
                     && (!carrier.hasAnswered || nowNanos - carrier.answeredNanos >= ANSWER_EVERY_NANOS)) {
                 carrier.hasAnswered = true;
                 carrier.answeredNanos = nowNanos;
@@ -209,11 +212,10 @@ final class KernelCarriers {
         }
     }
 
-    private static KernelPeer peer(Carrier carrier, Candidate candidate) {
-        InetSocketAddress endpoint = candidate.endpoint();
+    private static KernelPeer peer(Carrier carrier, Candidate candidate, @Nullable InetSocketAddress endpoint) {
         KernelPeer known = carrier.known;
         if (endpoint == null) {
-            // The kernel's path must be proven again when there is a direct path again.
+            // The kernel's path must be proven again before its next use.
             carrier.isProven = false;
             carrier.isUnanswered = false;
             return new KernelPeer(candidate.key(), candidate.presharedKey(), known == null ? null : known.endpoint(), 0,

@@ -57,7 +57,7 @@ final class KernelCarriersTest {
         return turns;
     }
 
-    /** How many turns with constant answers pass until the kernel gets the peer back. */
+    /** How many turns with constant answers pass until the kernel has the peer again: backoff, then one for proof. */
     private int turnsOfRest() {
         int turns = 1;
         while (turn(PLACE, 32, 32).carried().isEmpty()) {
@@ -121,7 +121,21 @@ final class KernelCarriersTest {
         prove();
 
         assertThat(turnsOfSilence()).isBetween(6, 8);
-        assertThat(turn(PLACE, 0, 1_000).changed()).as("the way is tried anew").isEmpty();
+    }
+
+    @Test
+    void kernelIsSilentDuringTheBackoff() {
+        prove();
+        packets++;
+        now += 2_000 * MILLIS;
+
+        assertThat(turn(PLACE, 0, 0).changed()).containsExactly(new KernelPeer(BETA, null, null, 0, OWNED));
+        for (int i = 0; i < 9; i++) {
+            Changes turn = turn(PLACE, 1_000, 0);
+            assertThat(turn.changed()).isEmpty();
+            assertThat(turn.answered()).isEmpty();
+        }
+        assertThat(turn(PLACE, 0, 0).changed()).containsExactly(new KernelPeer(BETA, null, PLACE, 1, OWNED));
     }
 
     @Test
@@ -135,7 +149,7 @@ final class KernelCarriersTest {
 
         packets++;
         assertThat(turn(PLACE, 0, 0).carried()).isEmpty();
-        assertThat(turnsOfRest()).isEqualTo(10);
+        assertThat(turnsOfRest()).isEqualTo(11);
     }
 
     @Test
@@ -146,11 +160,11 @@ final class KernelCarriersTest {
             turnsOfSilence();
             rests.add(turnsOfRest());
         }
-        assertThat(rests).containsExactly(10, 20, 40, 80, 160, 320, 640, 640, 640);
+        assertThat(rests).containsExactly(11, 21, 41, 81, 161, 321, 641, 641, 641);
 
         now += 120_000 * MILLIS;
         turnsOfSilence();
-        assertThat(turnsOfRest()).as("after two good minutes").isEqualTo(10);
+        assertThat(turnsOfRest()).as("after two good minutes").isEqualTo(11);
     }
 
     @Test
