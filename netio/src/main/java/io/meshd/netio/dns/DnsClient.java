@@ -45,6 +45,8 @@ final class DnsClient implements AutoCloseable {
     private final EventLoopGroup thread = EventLoops.one("meshd-dns");
     private final DnsNameResolver plain = resolver(false);
     private final DnsNameResolver marked = resolver(true);
+    /** Guarded by this. Netty would log each later query as an error. */
+    private boolean isClosed;
 
     private DnsNameResolver resolver(boolean isMarked) {
         return new DnsNameResolverBuilder(thread.next())
@@ -117,9 +119,9 @@ final class DnsClient implements AutoCloseable {
         return answer;
     }
 
-    private static <T> void ask(DefaultDnsQuestion question, List<InetSocketAddress> servers, DnsNameResolver resolver,
-            Function<DnsRawRecord, Stream<T>> reading, CompletableFuture<List<T>> answer) {
-        if (servers.isEmpty()) {
+    private synchronized <T> void ask(DefaultDnsQuestion question, List<InetSocketAddress> servers,
+            DnsNameResolver resolver, Function<DnsRawRecord, Stream<T>> reading, CompletableFuture<List<T>> answer) {
+        if (isClosed || servers.isEmpty()) {
             answer.completeExceptionally(new UnknownHostException("no name server answers"));
             return;
         }
@@ -159,7 +161,8 @@ final class DnsClient implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
+        isClosed = true;
         plain.close();
         marked.close();
         var _ = thread.shutdownGracefully(0, 1, TimeUnit.SECONDS);

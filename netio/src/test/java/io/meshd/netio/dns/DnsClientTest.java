@@ -65,6 +65,15 @@ class DnsClientTest {
     }
 
     @Test
+    void lookupAfterCloseFailsAtOnce() throws Exception {
+        try (NameServer server = new NameServer(Map.of("A seed.example", V4.getAddress()))) {
+            client.close();
+
+            assertThat(client.addresses("seed.example", List.of(server.at()), false)).isCompletedExceptionally();
+        }
+    }
+
+    @Test
     void refusesWhatIsNoName() {
         assertThatThrownBy(() -> client.texts("a..b" + "x".repeat(300), List.of(), false).get())
                 .hasRootCauseInstanceOf(UnknownHostException.class);
