@@ -109,10 +109,36 @@ class LostStateIT {
         mesh.add(alpha);
         beta.up();
 
-        beta.meshd(warning.substring(warning.indexOf("trust ")).strip().split("\\s+")).orThrow();
+        beta.meshd(warning.substring(warning.lastIndexOf("trust ")).strip().split("\\s+")).orThrow();
 
         mesh.awaitAdministrators(List.of(alpha, beta), alpha);
         mesh.awaitMembers("in the end", alpha, beta);
+    }
+
+    @Test
+    void secondKeyThatNobodyHasLearnedIsTrustedAfterUntrust() {
+        MeshdHost alpha = mesh.found("alpha");
+        MeshdHost beta = mesh.join(alpha, "beta");
+        MeshdHost gamma = mesh.join(alpha, "gamma");
+        mesh.awaitMembers("at first", alpha, beta, gamma);
+        beta.meshd("identity", "renew").orThrow();
+        mesh.add(beta);
+        mesh.awaitMembers("after the first renewal", alpha, beta, gamma);
+        List.of(alpha, gamma).forEach(host -> host.meshd("down").orThrow());
+        String warning = beta.meshd("identity", "renew", "--force").orThrow().err();
+        String[] trust = warning.substring(warning.lastIndexOf("trust ")).strip().split("\\s+");
+        List.of(alpha, gamma).forEach(MeshdHost::up);
+
+        assertThat(alpha.meshd(trust).err()).contains("belongs to beta");
+        assertThat(warning).contains("first run `meshd untrust beta`");
+        alpha.meshd("untrust", "beta").orThrow();
+        alpha.meshd(trust).orThrow();
+
+        mesh.awaitReach("with the new key", alpha, beta);
+        beta.meshd("down").orThrow();
+        beta.up();
+        mesh.awaitReach("after beta has told its new key again", alpha, beta);
+        mesh.awaitReach("from a member", gamma, beta);
     }
 
     @Test

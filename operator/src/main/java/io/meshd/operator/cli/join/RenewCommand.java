@@ -135,9 +135,11 @@ public final class RenewCommand implements Command {
         }
         invocation.note("waiting up to " + CONFIRMATION_MAX.toSeconds() + " s for a host to confirm the new key");
         long endNanos = System.nanoTime() + CONFIRMATION_MAX.toNanos();
+        // The key is announced, so it is too late to refuse because no host is connected.
+        ControlRequest.RenewKey again = new ControlRequest.RenewKey(request.recovery(), true);
         while (isUnconfirmed(report) && System.nanoTime() - endNanos < 0) {
             TimeUnit.SECONDS.sleep(1);
-            report = invocation.daemon().ask(request, KeyRenewalReport.class);
+            report = invocation.daemon().ask(again, KeyRenewalReport.class);
         }
         return report;
     }
@@ -210,9 +212,10 @@ public final class RenewCommand implements Command {
                 .map(own -> " --prefix " + Prefix.host(own.address())).collect(Collectors.joining())
                 + " --name " + config.node().name();
         if (isUnconfirmed(report)) {
-            invocation.warn("no host has confirmed the new key. On a host that does not connect again, run this, "
-                    + "and add the --accept, --expires and further --prefix that the former key has there: " + trust
-                    + "-new");
+            invocation.warn("no host has confirmed the new key. On a host that does not connect again, run the command "
+                    + "below, and add the --accept, --expires and further --prefix that the former key has there. If "
+                    + "it refuses because the addresses belong to the former key, first run `meshd untrust "
+                    + config.node().name() + "` there.\n" + trust + "-new");
         } else if (!report.away().isEmpty()) {
             invocation.note(Texts.list(report.away())
                     + " will learn it from another host when they are connected again. Until then, leave the key of one "
