@@ -192,7 +192,8 @@ public final class FleetCommands {
             return welcome(ticket.facts());
         }
         if (end == null && host != null && fleet.terms().isEphemeral()) {
-            return new Frame.JoinRefused(JoinRefusal.CONFLICT, "an ephemeral host needs a key that is new to the mesh");
+            return new Frame.JoinRefused(JoinRefusal.CONFLICT,
+                    "an ephemeral host needs a key that is new to the mesh: first run `meshd leave --forget-key`");
         }
         return end == null ? admitNew(fleet, join, names) : new Frame.JoinRefused(end, "");
     }

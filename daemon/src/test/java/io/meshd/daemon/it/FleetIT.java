@@ -123,10 +123,14 @@ class FleetIT {
         assertThat(web.meshd("up", "--detach", "--join", token).orThrow().err()).contains("admitted this host as web");
         assertThat(alpha.meshd("invite", "list").out()).contains("1 of 2");
 
+        String earlier = alpha.json("invite", "--uses", "any", "--ephemeral").get("token").asString();
         alpha.meshd("untrust", "web").orThrow();
-        assertThat(
-                web.meshd("join", alpha.json("invite", "--uses", "any", "--ephemeral").get("token").asString()).err())
-                .contains("needs a key that is new to the mesh");
+        String later = alpha.json("invite", "--uses", "any", "--ephemeral").get("token").asString();
+        assertThat(web.meshd("join", earlier).err()).contains("was untrusted there", "`meshd leave --forget-key`");
+        assertThat(web.meshd("join", later).err()).contains("a key that is new", "`meshd leave --forget-key`");
+
+        web.meshd("leave", "--forget-key", "--yes").orThrow();
+        web.meshd("join", later).orThrow();
     }
 
     /** In a container, the command cannot restart the daemon, so the next start is the first with the new key. */

@@ -29,6 +29,7 @@ import io.meshd.protocol.JoinRefusal;
 import io.meshd.protocol.Meeting;
 import io.meshd.protocol.invitation.InvitationToken;
 import io.meshd.protocol.invitation.MeetingAnswer;
+import io.meshd.protocol.invitation.Reuse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -285,6 +286,10 @@ public final class JoinCommand implements Command {
             case JoinAnswer.Refused(var refusal) when token.reuse() != null && refusal.reason() == JoinRefusal.USED ->
                 throw CommandException
                         .failed("all uses of this invitation are taken: see `meshd invite list` on " + inviter);
+            case JoinAnswer.Refused(var refusal) when token.reuse() instanceof Reuse reuse && reuse.isEphemeral()
+                    && refusal.reason() == JoinRefusal.REVOKED ->
+                throw CommandException.failed(inviter + " refused this invitation, because this host was untrusted "
+                        + "there, or has expired. To join with a new key, first run `meshd leave --forget-key`");
             case JoinAnswer.Refused(Frame.JoinRefused(JoinRefusal reason, String detail)) ->
                 throw CommandException.failed(inviter + " refused this invitation, because " + text(reason, invitation)
                         + (detail.isEmpty() ? "" : " (" + detail + ")"));
