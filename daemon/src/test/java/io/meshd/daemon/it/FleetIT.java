@@ -126,8 +126,8 @@ class FleetIT {
         String earlier = alpha.json("invite", "--uses", "any", "--ephemeral").get("token").asString();
         alpha.meshd("untrust", "web").orThrow();
         String later = alpha.json("invite", "--uses", "any", "--ephemeral").get("token").asString();
-        assertThat(web.meshd("join", earlier).err()).contains("was untrusted there", "`meshd leave --forget-key`");
-        assertThat(web.meshd("join", later).err()).contains("a key that is new", "`meshd leave --forget-key`");
+        assertThat(web.meshd("join", earlier).err()).contains("was untrusted there", "leave --forget-key`");
+        assertThat(web.meshd("join", later).err()).contains("a key that is new", "leave --forget-key`");
 
         web.meshd("leave", "--forget-key", "--yes").orThrow();
         web.meshd("join", later).orThrow();

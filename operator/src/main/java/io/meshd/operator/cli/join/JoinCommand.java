@@ -281,12 +281,13 @@ public final class JoinCommand implements Command {
         Invitation invitation = token.invitation();
         String contacts = LocalInvitation.contacts(token);
         String inviter = invitation.inviterName();
+        Reuse reuse = token.reuse();
         return switch (answer) {
             case JoinAnswer.Welcome welcome -> welcome;
-            case JoinAnswer.Refused(var refusal) when token.reuse() != null && refusal.reason() == JoinRefusal.USED ->
+            case JoinAnswer.Refused(var refusal) when reuse != null && refusal.reason() == JoinRefusal.USED ->
                 throw CommandException
                         .failed("all uses of this invitation are taken: see `meshd invite list` on " + inviter);
-            case JoinAnswer.Refused(var refusal) when token.reuse() instanceof Reuse reuse && reuse.isEphemeral()
+            case JoinAnswer.Refused(var refusal) when reuse != null && reuse.isEphemeral()
                     && refusal.reason() == JoinRefusal.REVOKED ->
                 throw CommandException.failed(inviter + " refused this invitation, because this host was untrusted "
                         + "there, or has expired. To join with a new key, first run `meshd leave --forget-key`");
@@ -294,7 +295,7 @@ public final class JoinCommand implements Command {
                 throw CommandException.failed(inviter + " refused this invitation, because " + text(reason, invitation)
                         + (detail.isEmpty() ? "" : " (" + detail + ")"));
             case JoinAnswer.DhtSilence silence -> throw DhtJoining.failure(token, silence);
-            case JoinAnswer.Silence silence when token.reuse() != null && silence.shookHands() ->
+            case JoinAnswer.Silence silence when reuse != null && silence.shookHands() ->
                 throw CommandException.failed("the mesh was reached, but no administrator answered: check that "
                         + String.join(" or ", token.byInviter().stream().map(Invitation::inviterName).toList())
                         + " runs, and try again");
