@@ -10,7 +10,7 @@ suites=("${@:2}")
 hosts="alpha beta alpha-dnf beta-dnf"
 export GNUPGHOME=$work/gpg MESHD_NO_CACHE=1
 mkdir -m 700 "$GNUPGHOME"
-trap 'gpgconf --kill all; end_hosts; rm -rf --one-file-system "$work"' EXIT
+trap 'gpgconf --kill all; end_release_test' EXIT
 # Enough for four installations and two upgrades.
 lifetime=120
 

@@ -10,7 +10,12 @@ needs python3=python3
 grep -q "^url='$url'" "$release/install.sh" || { echo "error: $release is no release for $url" >&2 && exit 1; }
 work=$(mktemp -d /var/tmp/meshd-release-test.XXXXXX)
 chmod 755 "$work"
-trap 'end_hosts; rm -rf --one-file-system "$work"' EXIT
+
+end_release_test() {
+    end_hosts
+    rm -rf --one-file-system "$work"
+}
+trap end_release_test EXIT
 
 fails() {
     echo "FAILED: $*" >&2

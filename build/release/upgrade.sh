@@ -49,7 +49,15 @@ begin_transfers() {
     transfers=($!)
     on alpha "ssh -n beta.mesh $(printf %q "$send") | ($take)" &
     transfers+=($!)
-    sleep 3
+    # In emulation, a daemon that has just started can be too slow for the first packets, and then counts as down.
+    soon "both transfers run" 180 transfers_run
+}
+
+transfers_run() {
+    local host
+    for host in alpha beta; do
+        on "$host" 'find taken -newermt "2 seconds ago" | xargs -r sed -n 200p | grep .' || return
+    done
 }
 
 end_transfers() {
@@ -134,6 +142,7 @@ if [[ -n $is_machine ]]; then
     on beta "printf '[Service]\nEnvironment=JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1\n' |
         install -Dm 644 /dev/stdin /etc/systemd/system/meshd.service.d/emulation.conf"
 fi
+trap '(($? == 0)) || on alpha "journalctl --no-pager -n 30 -u meshd" || true; end_release_test' EXIT
 step "alpha installs the release" on alpha "$install MESHD_NO_CACHE=1 sh"
 back_to_old
 step "beta adds the repository" on beta "curl -fsSL $url/key.asc >/etc/apt/keyrings/meshd.asc &&
