@@ -45,11 +45,11 @@ begin_transfers() {
     on beta "rm -f stop taken"
     soon "alpha reaches beta" 120 on alpha "ssh -o ConnectTimeout=5 beta.mesh true"
     soon "and names it as older" 60 on alpha "meshd status | grep 'older version *beta'"
-    on alpha "($send) | ssh beta.mesh $(printf %q "$take")" &
+    # In emulation, a daemon answers so late in its first minute that it counts as down now and then.
+    on alpha "($send) | ssh -o ConnectionAttempts=120 beta.mesh $(printf %q "$take")" &
     transfers=($!)
-    on alpha "ssh -n beta.mesh $(printf %q "$send") | ($take)" &
+    on alpha "ssh -n -o ConnectionAttempts=120 beta.mesh $(printf %q "$send") | ($take)" &
     transfers+=($!)
-    # In emulation, a daemon that has just started can be too slow for the first packets, and then counts as down.
     soon "both transfers run" 180 transfers_run
 }
 
