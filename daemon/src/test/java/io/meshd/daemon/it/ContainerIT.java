@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Types the guides for containers and for a NAS into the real Docker and Podman of Debian 13. */
 @NeedsLab
+@Tag("nightly")
 @Order(4)
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class ContainerIT extends ContainerLab {
@@ -60,7 +61,6 @@ class ContainerIT extends ContainerLab {
     }
 
     @Test
-    @Tag("nightly")
     void twentyRestartsAndTwentyCrashesLeakNothing() throws IOException {
         restartAndCrash(20);
     }
@@ -106,7 +106,6 @@ class ContainerIT extends ContainerLab {
 
     /** No timing protects the service here, because the image's script begins five seconds after it. */
     @Test
-    @Tag("nightly")
     void aSlowSidecarJoinsByNameAndLeaksNothing() throws IOException {
         startDocker();
         invite("--endpoint", "alpha.example.net:51821");
@@ -127,7 +126,6 @@ class ContainerIT extends ContainerLab {
     }
 
     @Test
-    @Tag("nightly")
     void theVolumesAndTheComposeFileOfVersion030GoOnWorking() {
         ReleasedMeshd.Version old = ReleasedMeshd.Version.TAKEOVERS;
         assumeTrue(old.isThere(), ReleasedMeshd.MISSING);
@@ -170,7 +168,6 @@ class ContainerIT extends ContainerLab {
 
     @ParameterizedTest
     @ValueSource(strings = {"docker", "podman"})
-    @Tag("nightly")
     void aContainerConnectsItsHostAndLeavesItAsItWas(String engine) {
         if (engine.equals("docker")) {
             server.startDocker();
@@ -210,7 +207,6 @@ class ContainerIT extends ContainerLab {
     }
 
     @Test
-    @Tag("nightly")
     void signalsAndExitStatusAreThoseOfTheDaemon() {
         server.startDocker();
         new ContainerImages(server, "docker").release("meshd");
@@ -237,7 +233,6 @@ class ContainerIT extends ContainerLab {
     }
 
     @Test
-    @Tag("nightly")
     void aKeyInMemoryMovesToAVolumeAsTheWarningSays() {
         startDocker();
         String start = "docker run -d --name first --cap-add NET_ADMIN --device /dev/net/tun ";
@@ -259,7 +254,6 @@ class ContainerIT extends ContainerLab {
 
     /** The host's name server is the router of that LAN. */
     @Test
-    @Tag("nightly")
     void aGatewayForTheLanOfItsHostDoesNotCutOffASidecar() {
         startDocker();
         alpha.meshd("claim", "192.168.1.0/24", "192.168.9.0/24").orThrow();
@@ -273,7 +267,6 @@ class ContainerIT extends ContainerLab {
     }
 
     @Test
-    @Tag("nightly")
     void theNasGuideWorksInAContainer() throws IOException {
         startDocker();
         invite("--name", "nas");
@@ -289,7 +282,6 @@ class ContainerIT extends ContainerLab {
     }
 
     @Test
-    @Tag("nightly")
     void theNasGuideWorksWithTheArchiveAndAKeyInMemoryIsSaved() {
         shell("hostname nas; mkdir /var/lib/meshd; mount -t tmpfs -o mode=700 none /var/lib/meshd");
         List<Page.Command> steps = commands(NAS, "From the archive");

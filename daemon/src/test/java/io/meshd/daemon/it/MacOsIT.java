@@ -15,10 +15,12 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An ordinary user of a Mac types {@code autostart} and {@code status}, with and without sudo. The Mac is imitated. */
 @NeedsLab
+@Tag("nightly")
 class MacOsIT {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String HOME = "'/Users/nobody/Library/Application Support/meshd'";
